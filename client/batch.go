@@ -37,15 +37,15 @@ type seriesInclude struct{ Entries []seriesEntry }
 func newBatch[T any](conn *connection, raw *batchstream.Batch) *Batch[T] {
 	return &Batch[T]{
 		Items: decodeItems[T](conn.store, raw.Items), Node: conn.node.tag, raw: raw, conn: conn,
-		includes: lazyByDocument[json.RawMessage](conn, raw.Includes),
-		counters: lazyByDocument[[]*counterInclude](conn, raw.Counters),
-		series:   lazyByDocument[map[string][]seriesInclude](conn, raw.TimeSeries),
+		includes: decodeOnFirstUse[json.RawMessage](conn, raw.Includes),
+		counters: decodeOnFirstUse[[]*counterInclude](conn, raw.Counters),
+		series:   decodeOnFirstUse[map[string][]seriesInclude](conn, raw.TimeSeries),
 	}
 }
 
 // decodeOnFirstUse returns a function that decodes text, a JSON object keyed by document ID, on its
 // first call. The keys of the result are normalized with idKey.
-func lazyByDocument[V any](conn *connection, text []byte) func() (map[string]V, error) {
+func decodeOnFirstUse[V any](conn *connection, text []byte) func() (map[string]V, error) {
 	return sync.OnceValues(func() (map[string]V, error) {
 		if text == nil {
 			return nil, nil

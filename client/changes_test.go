@@ -55,8 +55,8 @@ func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 	node := rookerytest.Node(t)
 	transport := &socketRecorder{RoundTripper: node.HTTPClient().Transport}
 	store := rookerytest.Open(t, node, client.Config{})
-	other := rookerytest.Open(t, node, client.Config{URLs: []string{"http://rookery.invalid"}, HTTPClient: &http.Client{Transport: transport}})
-	next, stop := iter.Pull2(other.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"),
+	watcher := rookerytest.Open(t, node, client.Config{URLs: []string{"http://rookery.invalid"}, HTTPClient: &http.Client{Transport: transport}})
+	next, stop := iter.Pull2(watcher.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"),
 		client.CountersOf("users/1"), client.TimeSeriesOf("")))
 	defer stop()
 	changes := changeReader{t, next}

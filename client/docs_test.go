@@ -21,7 +21,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 	text, err := os.ReadFile("../docs/client.md")
 	must(t, err)
 	declared := topLevelNames(t)
-	methods := map[string]reflect.Type{"store": reflect.TypeFor[*client.Store](), "s": reflect.TypeFor[*client.Session]()}
+	typeOfVariable := map[string]reflect.Type{"store": reflect.TypeFor[*client.Store](), "s": reflect.TypeFor[*client.Session]()}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(blocks) < 10 {
 		t.Fatalf("found %d code blocks, want at least 10", len(blocks))
@@ -45,7 +45,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 			if qualifier.Name == "client" && !declared[selector.Sel.Name] {
 				t.Errorf("docs/client.md refers to client.%s, which does not exist", selector.Sel.Name)
 			}
-			if typ, ok := methods[qualifier.Name]; ok {
+			if typ, ok := typeOfVariable[qualifier.Name]; ok {
 				if _, ok := typ.MethodByName(selector.Sel.Name); !ok {
 					t.Errorf("%s has no method %s", typ, selector.Sel.Name)
 				}

@@ -196,7 +196,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*response, error)
 	if resp.Header.Get(diskHeader) == "" {
 		s.probes.recordResponse(n.url)
 	}
-	s.handleHeaders(resp.Header)
+	s.refreshTopologyIfAsked(resp.Header)
 	result, err := s.readResponse(c, n, address, resp)
 	if err != nil {
 		return nil, err
@@ -256,7 +256,7 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 }
 
 // refreshTopologyIfAsked starts a refresh if a response says that the topology is outdated.
-func (s *Store) handleHeaders(h http.Header) {
+func (s *Store) refreshTopologyIfAsked(h http.Header) {
 	if h.Get("Refresh-Topology") != "" {
 		s.refreshInBackground()
 	}

@@ -251,7 +251,7 @@ func TestHealth_FailedNodeRecovers(t *testing.T) {
 	})
 }
 
-func TestTopology_RefreshedOnServerRequest(t *testing.T) {
+func TestTopology_RefreshedWhenResponseHeaderAsksForIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})

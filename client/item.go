@@ -114,7 +114,7 @@ func (i *Item[T]) decode(s *Store, raw *batchstream.Item, scratch []byte) []byte
 		*text = raw.AppendContent(make([]byte, 0, raw.ContentBytes()))
 	} else {
 		scratch = raw.AppendContent(scratch)
-		i.Err = decodeItem(s.config.Conventions, scratch, doc, raw.ID)
+		i.Err = unmarshalWithID(s.config.Conventions, scratch, doc, raw.ID)
 	}
 	if i.Err == nil {
 		i.Doc, i.trackable = doc, !raw.IsProjection && !raw.IsRevisionPair
@@ -122,7 +122,7 @@ func (i *Item[T]) decode(s *Store, raw *batchstream.Item, scratch []byte) []byte
 	return scratch
 }
 
-func decodeItem(c Conventions, text []byte, doc any, id string) error {
+func unmarshalWithID(c Conventions, text []byte, doc any, id string) error {
 	if err := json.Unmarshal(text, doc); err != nil {
 		return &DecodeError{id, err}
 	}

@@ -235,7 +235,7 @@ func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 	store, err := proxy.open(t, "https://a", key)
 	must(t, err)
 	wantAs[*client.UsageError](t, store.UseKey(key[1:]))
-	rotate := func() (revokeOld func()) {
+	switchToNewKey := func() (revokeOld func()) {
 		revokeOld = revoke
 		key, revoke = proxy.newKey(t)
 		must(t, store.UseKey(key))
@@ -244,18 +244,18 @@ func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 	revokeOld := func() {}
 	runUnderLoad(t, store, func() {
 		revokeOld()
-		revokeOld = rotate()
+		revokeOld = switchToNewKey()
 	})
 	// replace and revoke the key while a request is in flight
 	for _, path := range []string{"/bulk_docs", "/login"} {
 		proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
 				proxy.setIntercept(nil)
-				rotate()()
+				switchToNewKey()()
 			}
 			return nil, nil
 		})
-		rotate()
+		switchToNewKey()
 		must(t, overwriteUser(t.Context(), store))
 	}
 	seed := strings.Split(key, "-")[2]

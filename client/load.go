@@ -141,8 +141,8 @@ func (s *Session) idsToFetch(ids []string) []string {
 		s.useSharedInclude(id)
 		key := idKey(id)
 		_, tracked := s.byID[key]
-		_, included := s.undecoded[key]
-		if !tracked && !included && !seen[key] && id != "" {
+		_, cached := s.undecoded[key]
+		if !tracked && !cached && !seen[key] && id != "" {
 			list = append(list, id)
 		}
 		seen[key] = true

@@ -82,7 +82,7 @@ func startProcesses(t *testing.T) (p1, p2 *process) {
 	return start(), start()
 }
 
-func TestLock_HasOneHolder(t *testing.T) {
+func TestLock_IsHeldUntilReleaseOrStoreClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)
 		first := p1.mustLock(t)
@@ -180,7 +180,7 @@ func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	})
 }
 
-func TestLock_IsMutuallyExclusive(t *testing.T) {
+func TestLock_IsMutuallyExclusiveUnderContention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)
 		var holders, fence atomic.Int64

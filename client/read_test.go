@@ -85,7 +85,7 @@ func TestInclude_SavesARequest(t *testing.T) {
 	}
 }
 
-func TestLoad_UntrackedIsNotTracked(t *testing.T) {
+func TestLoad_UntrackedReturnsCopiesWhoseChangesAreIgnored(t *testing.T) {
 	store := newUserStore(t, 1)
 	for _, s := range []*client.Session{store.Session(), store.SessionWith(client.SessionOptions{Untracked: true})} {
 		a, _, err := client.Load[user](t.Context(), s, "users/1", client.Untracked())
@@ -201,21 +201,21 @@ func TestLazily_OneRequestForAll(t *testing.T) {
 	s := store.Session()
 	load[user](t, s, "users/1")
 	batch := s.Lazily()
-	one := client.LazyLoad[user](batch, []string{"users/1"}) // already loaded
-	many := client.LazyLoad[user](batch, []string{"users/2", "users/nobody"}, client.Include("Company"))
+	tracked := client.LazyLoad[user](batch, []string{"users/1"}) // already loaded
+	twoIDs := client.LazyLoad[user](batch, []string{"users/2", "users/nobody"}, client.Include("Company"))
 	missing := client.LazyLoad[user](batch, []string{"users/nobody2"})
 	all := client.LazyQuery[user](batch, "from Users")
 	bad := client.LazyQuery[user](batch, "from")
-	_, err := one.Value()
+	_, err := tracked.Value()
 	wantAs[*client.UsageError](t, err)
 	must(t, batch.Send(t.Context()))
 	if s.Requests() != 2 {
 		t.Errorf("%d requests, want 2", s.Requests())
 	}
-	if docs, err := one.Value(); err != nil || docs["users/1"] != load[user](t, s, "users/1") {
+	if docs, err := tracked.Value(); err != nil || docs["users/1"] != load[user](t, s, "users/1") {
 		t.Errorf("lazy load of a tracked document = %v, %v, want the tracked pointer", docs, err)
 	}
-	docs, err := many.Value()
+	docs, err := twoIDs.Value()
 	if err != nil || docs["users/2"].Name != "user 2" || docs["users/nobody"] != nil {
 		t.Errorf("lazy load of two IDs = %v, %v, want user 2 and nil", docs, err)
 	}
@@ -232,7 +232,7 @@ func TestLazily_OneRequestForAll(t *testing.T) {
 	}
 }
 
-func TestLoadIfChanged(t *testing.T) {
+func TestLoadIfChangedAndExists(t *testing.T) {
 	store := newUserStore(t, 1)
 	s := store.Session()
 	v, err := client.LoadIfChanged[user](t.Context(), s, "users/1", "A:0-x")

@@ -72,7 +72,7 @@ func (w *writeID) expired() bool {
 // may have been applied. A rejection then no longer proves that nothing was written: the earlier
 // attempt may be the cause of a *ConcurrencyError, on which Transact would repeat the transaction.
 // asUncertain turns such errors into an *UncertainError.
-func (w *writeID) wrapError(err error) error {
+func (w *writeID) asUncertain(err error) error {
 	// These errors already leave open whether the write was applied.
 	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
 		return err

@@ -33,7 +33,7 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 			resp, err = s.do(ctx, c)
 		}
 		if err != nil && w.uncertain != nil {
-			return nil, w.wrapError(err)
+			return nil, w.asUncertain(err)
 		}
 		c.write = nil
 		s.store.writers.put(w)

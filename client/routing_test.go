@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-const oneUser = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}]}`
+const oneUserResponse = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}]}`
 
 // delayRequests returns a handler that delays requests whose path ends in suffix by d, and responds
 // to other requests immediately.
@@ -28,7 +28,7 @@ func delayRequests(suffix string, d time.Duration) func(*http.Request) outcome {
 				return outcome{err: req.Context().Err()}
 			}
 		}
-		return outcome{status: 200, body: oneUser}
+		return outcome{status: 200, body: oneUserResponse}
 	}
 }
 
@@ -149,7 +149,7 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.RoundRobin})
-		tenantNodes := func() (all string) {
+		tenantNodes := func() (nodeByTenant string) {
 			for i := range 90 {
 				s := store.SessionWith(client.SessionOptions{RoutingKey: fmt.Sprint("tenant ", i)})
 				u, _, err := client.Load[user](t.Context(), s, "users/1")
@@ -160,9 +160,9 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 				if got = got[len(got)-2:]; got[0] != got[1] {
 					t.Errorf("tenant %d read and wrote on nodes %q, want the same node", i, got)
 				}
-				all += got[:1]
+				nodeByTenant += got[:1]
 			}
-			return all
+			return nodeByTenant
 		}
 		before := tenantNodes()
 		for _, n := range f.nodes {

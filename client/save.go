@@ -196,14 +196,14 @@ func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
 		return appendExpected(out, s.expectedChangeVector(e))
 	}
-	seen := e.changeVector
+	knownVersion := e.changeVector
 	if e.expected != nil && *e.expected != "" {
-		seen = *e.expected
+		knownVersion = *e.expected
 	}
-	if seen == "" || s.options.LastWriteWins {
+	if knownVersion == "" || s.options.LastWriteWins {
 		return out
 	}
-	return jsonedit.AppendString(append(out, `,"OriginalChangeVector":`...), seen)
+	return jsonedit.AppendString(append(out, `,"OriginalChangeVector":`...), knownVersion)
 }
 
 func (s *Session) encodeEntityDelete(e *entity) []byte {

@@ -156,9 +156,9 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 	ada.Age, grace.Age = 36, 85
 	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
-	seen, err := s.ChangeVector(ada)
+	loadedVector, err := s.ChangeVector(ada)
 	must(t, err)
-	if e.ID != "users/1" || e.Expected != seen || e.Actual == seen || e.Actual == "" || e.Status != 409 || e.Node != "A" {
+	if e.ID != "users/1" || e.Expected != loadedVector || e.Actual == loadedVector || e.Actual == "" || e.Status != 409 || e.Node != "A" {
 		t.Errorf("error = %+v (%+v), want status 409 from node A for users/1, with both change vectors", e, e.ServerError)
 	}
 	wantAs[*client.ServerError](t, e)
@@ -189,7 +189,7 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 // Overwrite and LastWriteWins disable the concurrency check, and ExpectChangeVector replaces it.
 // The same expected change vector succeeds only once, because the first save changes the document.
 // An empty one fails because the document exists.
-func TestStore_ConcurrencyOptions(t *testing.T) {
+func TestSessionStore_ConcurrencyOptions(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
@@ -216,21 +216,21 @@ func TestStore_ConcurrencyOptions(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
-func TestStore_GeneratesAndCompletesIDs(t *testing.T) {
+func TestSessionStore_GeneratesAndCompletesIDs(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
-	numbered, guid, customCollection, tagged := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
+	numbered, guid, customCollection, presetID := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
 	must(t, s.Store(t.Context(), numbered, "users/"))
 	must(t, s.Store(t.Context(), &user{}, "users/")) // a second document with the same prefix
 	must(t, s.Store(t.Context(), guid, "", client.ServerID()))
 	must(t, s.Store(t.Context(), customCollection, "", client.InCollection("FooBars")))
-	must(t, s.Store(t.Context(), tagged, ""))
+	must(t, s.Store(t.Context(), presetID, ""))
 	if id, _ := s.ID(customCollection); id != "FooBars/1-A" {
 		t.Errorf("id %q, want FooBars/1-A", id)
 	}
 	must(t, s.SaveChanges(t.Context()))
-	if len(numbered.ID) != len("users/0000000000000000001-A") || len(guid.ID) != 36 || tagged.ID != "users/ada" {
-		t.Errorf("IDs = %q, %q, %q, want a numbered ID, a GUID and users/ada", numbered.ID, guid.ID, tagged.ID)
+	if len(numbered.ID) != len("users/0000000000000000001-A") || len(guid.ID) != 36 || presetID.ID != "users/ada" {
+		t.Errorf("IDs = %q, %q, %q, want a numbered ID, a GUID and users/ada", numbered.ID, guid.ID, presetID.ID)
 	}
 	// The session now tracks the documents under the IDs that the server generated.
 	if load[user](t, s, numbered.ID) != numbered || load[user](t, s, guid.ID) != guid {

@@ -27,11 +27,11 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*response,
 		return s.attempt(ctx, n, c)
 	}
 	attemptCtx, cancel := context.WithCancelCause(ctx)
-	silenceMin := time.Duration(0)
+	gracePeriod := time.Duration(0)
 	if !c.canFailOver() {
-		silenceMin = silenceMax
+		gracePeriod = silenceMax
 	}
-	stop := s.watchSilence(n, silenceMin, cancel)
+	stop := s.watchSilence(n, gracePeriod, cancel)
 	resp, err := s.attempt(attemptCtx, n, c)
 	stop()
 	if err == nil && resp.stream != nil {
@@ -76,14 +76,14 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 
 // watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
 // gracePeriod. It starts no goroutine if stop is called soon, so fast requests stay cheap.
-func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
-	interval, lastAlive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
+func (s *Store) watchSilence(n node, gracePeriod time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+	interval, lastAlive, done := max(s.config.FailoverTimeout, gracePeriod)/4, time.Now(), make(chan struct{})
 	timer := time.AfterFunc(interval, func() {
 		s.goroutines.Start(func(ctx context.Context) {
 			for {
 				if !s.isSilent(ctx, n) {
 					lastAlive = time.Now()
-				} else if time.Since(lastAlive) >= silenceMin {
+				} else if time.Since(lastAlive) >= gracePeriod {
 					cancel(errSilent)
 					return
 				}

@@ -56,7 +56,7 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 			Name: "a/b 100% 🐦", Query: "from Members", MentorNode: "A", Pinned: true, Deletes: true, OrderBy: "Name", Delayed: true,
 			VisibilityTimeout: 1500 * time.Millisecond, Retries: 4, RetryAfter: time.Minute, RetryAfterMax: 24 * time.Hour,
 		}
-		wantState := func() {
+		wantStoredDefinition := func() {
 			t.Helper()
 			list, err := subs.List(ctx)
 			must(t, err)
@@ -71,10 +71,10 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 		wantAs[*client.SubscriptionMissingError](t, subs.Update(ctx, def))
 		must(t, subs.CreateOrUpdate(ctx, def))
 		must(t, subs.CreateOrUpdate(ctx, def))
-		wantState()
+		wantStoredDefinition()
 		def = client.Subscription{Name: def.Name, Query: "from Members where Name != 'bo'"}
 		must(t, subs.Update(ctx, def))
-		wantState()
+		wantStoredDefinition()
 
 		storeMembers(t, store, "ann", "bo", "cy")
 		wantItems(t, catchUp[member](t, store, def.Name, nil), "members/ann", "members/cy")

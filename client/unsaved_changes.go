@@ -64,7 +64,7 @@ func (s *Session) HasChanged(doc any) (bool, error) {
 func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	var changes []DocumentChange
 	for _, e := range s.entities {
-		change, err := e.change()
+		change, err := e.describeChange()
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func (e *entity) marshal() (text, metadata []byte, err error) {
 }
 
 // describeChange returns the unsaved change to e. Its Kind is empty if there is none.
-func (e *entity) change() (DocumentChange, error) {
+func (e *entity) describeChange() (DocumentChange, error) {
 	change := DocumentChange{ID: e.id}
 	switch {
 	case e.deleted:

@@ -22,7 +22,7 @@ type upload struct {
 type attachmentContent struct {
 	reader io.Reader
 	start  int64 // initial offset of reader, or -1 if it cannot seek
-	used   bool
+	opened bool
 }
 
 func newAttachmentContent(in io.Reader) *attachmentContent {
@@ -37,8 +37,8 @@ func newAttachmentContent(in io.Reader) *attachmentContent {
 
 // open returns the reader, positioned at the start of the content.
 func (c *attachmentContent) open() (io.Reader, error) {
-	if !c.used {
-		c.used = true
+	if !c.opened {
+		c.opened = true
 		return c.reader, nil
 	}
 	seeker, ok := c.reader.(io.Seeker)

@@ -107,7 +107,7 @@ type worker struct {
 	handle  func(context.Context, *connection, *batchstream.Batch) (acknowledgement []byte, err error)
 
 	presumedOwner string // URL of the node to try first
-	lastNode      string // node of the connection just lost; cleared by the next attempt on it
+	lostNodeURL   string // node of the connection just lost; cleared by the next attempt on it
 	// lostAt is when a connection was last lost or an attempt to connect timed out; zero if never.
 	// Until the server notices, that connection makes the subscription appear to be in use.
 	lostAt      time.Time
@@ -148,7 +148,7 @@ func (w *worker) run(ctx context.Context) error {
 		case isFatal(err):
 			return err
 		}
-		w.lastNode, w.lostAt = c.node.url, time.Now()
+		w.lostNodeURL, w.lostAt = c.node.url, time.Now()
 		w.recordFailure(c.node, err)
 		w.notifyRetry(fmt.Errorf("connection to %s: %w", c.node.url, err))
 		// Reset the backoff if the connection lasted a while or a batch was confirmed on it.

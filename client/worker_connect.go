@@ -118,8 +118,8 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	}
 	// The node of the lost connection may be cut off from the cluster, and would then keep the
 	// worker waiting while it tries to rejoin. Give the first attempt on that node a short timeout.
-	if n.url == w.lastNode && w.store.failoverEnabled() {
-		w.lastNode, timeout = "", w.store.config.FailoverTimeout
+	if n.url == w.lostNodeURL && w.store.failoverEnabled() {
+		w.lostNodeURL, timeout = "", w.store.config.FailoverTimeout
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
 	defer w.store.watchSilenceIfFailover(n, silenceMin, cancel)()

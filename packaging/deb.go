@@ -61,30 +61,30 @@ func debianPackage(b build) (file, error) {
 		version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
 	files = append(withPrefix("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipBytes(changelog, gzip.BestCompression)})
 	var sums []string
-	var kib int
+	var installedKiB int
 	for _, f := range files {
 		sums = append(sums, fmt.Sprintf("%x  %s\n", md5.Sum(f.data), f.name))
-		kib += (len(f.data) + 1023) / 1024
+		installedKiB += (len(f.data) + 1023) / 1024
 	}
 	slices.Sort(sums)
 	// Only root may read the settings file, because an operator may add a join token or a password
 	// to it.
 	files = append(files, file{settingsFile, 0o600, environmentFile})
 
-	meta := []file{
-		{"control", 0o644, fmt.Appendf(nil, controlTemplate, version, arch, b.maintainer, kib)},
+	controlFiles := []file{
+		{"control", 0o644, fmt.Appendf(nil, controlTemplate, version, arch, b.maintainer, installedKiB)},
 		{"conffiles", 0o644, []byte("/" + settingsFile + "\n")},
 		{"md5sums", 0o644, []byte(strings.Join(sums, ""))},
 	}
 	for _, name := range []string{"postinst", "prerm", "postrm"} {
 		script, err := maintainerScripts.ReadFile("debian/" + name)
 		must(err)
-		meta = append(meta, file{name, 0o755, script})
+		controlFiles = append(controlFiles, file{name, 0o755, script})
 	}
-	member := func(name string, files []file) file {
+	tarMember := func(name string, files []file) file {
 		files = append(withPrefix("./", withDirectories(files)), file{name: "./", mode: 0o755})
 		return file{name, 0o644, gzipBytes(buildTar(files, b.time, nil), gzip.DefaultCompression)}
 	}
-	deb := buildAr(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, member("control.tar.gz", meta), member("data.tar.gz", files))
+	deb := buildAr(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, tarMember("control.tar.gz", controlFiles), tarMember("data.tar.gz", files))
 	return file{fmt.Sprintf("rookery_%s_%s.deb", version, arch), 0o644, deb}, nil
 }

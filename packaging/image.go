@@ -27,11 +27,11 @@ var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][
 // imageArchive builds an OCI image layout (image-spec 1.1), plus the manifest.json that older
 // versions of Docker read.
 func imageArchive(b build) (file, error) {
-	name := imageName.FindStringSubmatch(b.image)
-	if name == nil {
+	nameParts := imageName.FindStringSubmatch(b.image)
+	if nameParts == nil {
 		return file{}, fmt.Errorf("%q cannot name an image: write IMAGE=name:tag, with the name in lower case", b.image)
 	}
-	root, err := b.rootFileSystem()
+	layerTar, err := b.rootFileSystem()
 	if err != nil {
 		return file{}, err
 	}
@@ -40,15 +40,15 @@ func imageArchive(b build) (file, error) {
 		files = append(files, file{"blobs/" + strings.Replace(digest(data), ":", "/", 1), 0o644, data})
 		return object{"mediaType": "application/vnd.oci.image." + kind, "digest": digest(data), "size": len(data)}
 	}
-	layer := addBlob("layer.v1.tar+gzip", gzipBytes(root, gzip.DefaultCompression))
-	config := addBlob("config.v1+json", mustMarshal(b.imageConfig(digest(root))))
+	layer := addBlob("layer.v1.tar+gzip", gzipBytes(layerTar, gzip.DefaultCompression))
+	config := addBlob("config.v1+json", mustMarshal(b.imageConfig(digest(layerTar))))
 	dockerManifest := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
 	manifest := addBlob("manifest.v1+json", mustMarshal(object{
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
 	}))
 	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
 	manifest["annotations"] = object{
-		"io.containerd.image.name": fullName(name[1], name[2]) + ":" + name[3], "org.opencontainers.image.ref.name": name[3],
+		"io.containerd.image.name": fullName(nameParts[1], nameParts[2]) + ":" + nameParts[3], "org.opencontainers.image.ref.name": nameParts[3],
 	}
 	files = append(files,
 		file{"oci-layout", 0o644, mustMarshal(object{"imageLayoutVersion": "1.0.0"})},
@@ -75,10 +75,10 @@ func fullName(registry, repository string) string {
 
 // imageConfig returns the image's configuration. layerDigest is the digest of its only layer,
 // before compression.
-func (b build) imageConfig(layer string) object {
+func (b build) imageConfig(layerDigest string) object {
 	return object{
 		"os": b.os, "architecture": b.arch, "created": b.time,
-		"rootfs":  object{"type": "layers", "diff_ids": []string{layer}},
+		"rootfs":  object{"type": "layers", "diff_ids": []string{layerDigest}},
 		"history": []object{{"created": b.time, "created_by": "make image"}},
 		"config": object{
 			"User": fmt.Sprintf("%d:%[1]d", imageUser), "WorkingDir": dataDir,

@@ -56,9 +56,9 @@ func main() {
 
 // run builds the package in the given format, and writes it to the directory outDir. The format
 // "systemd" is not a package: it writes only the files for running Rookery as a systemd service.
-func run(b build, format, out string) error {
+func run(b build, format, outDir string) error {
 	if format == "systemd" {
-		return writeFiles(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
+		return writeFiles(outDir, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
 			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environmentFile})
 	}
 	pack, ok := formats[format]
@@ -75,7 +75,7 @@ func run(b build, format, out string) error {
 	if err != nil {
 		return err
 	}
-	return writeFiles(out, packed)
+	return writeFiles(outDir, packed)
 }
 
 // versionPattern matches versions that are valid both in a file name and in a Debian package.

@@ -72,7 +72,7 @@ func TestHandler_SetsSecurityHeaders(t *testing.T) {
 	}
 }
 
-func TestHandler_RejectsUnknownPathsAndMethods(t *testing.T) {
+func TestHandler_RedirectsOrRejectsOtherPathsAndMethods(t *testing.T) {
 	for _, c := range []struct {
 		method, path string
 		want         int

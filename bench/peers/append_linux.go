@@ -43,7 +43,7 @@ func newAppender(dir string) (*appender, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &appender{journal: f, next: newAppendGroup(alignedBuffer(limitBufferBytes)), spare: alignedBuffer(limitBufferBytes)}, nil
+	return &appender{journal: f, next: newAppendGroup(alignedBuffer(writeBufferBytes)), spare: alignedBuffer(writeBufferBytes)}, nil
 }
 
 func newAppendGroup(buffer []byte) *appendGroup {
@@ -56,9 +56,9 @@ func newAppendGroup(buffer []byte) *appendGroup {
 func (a *appender) append(data []byte) error {
 	a.mu.Lock()
 	g := a.next
-	if len(g.buffer)+len(data) > limitBufferBytes {
+	if len(g.buffer)+len(data) > writeBufferBytes {
 		a.mu.Unlock()
-		return fmt.Errorf("more than %d bytes at once", limitBufferBytes)
+		return fmt.Errorf("more than %d bytes at once", writeBufferBytes)
 	}
 	isFollower := g.hasLeader
 	g.hasLeader, g.buffer = true, append(g.buffer, data...)
@@ -80,8 +80,8 @@ func (a *appender) append(data []byte) error {
 
 // write writes record, padded to whole blocks. It wraps around at the end of the file.
 func (a *appender) write(record []byte) error {
-	size := (len(record) + limitBlockBytes - 1) / limitBlockBytes * limitBlockBytes
-	if a.off+int64(size) > limitJournalBytes {
+	size := (len(record) + directIOBlockBytes - 1) / directIOBlockBytes * directIOBlockBytes
+	if a.off+int64(size) > journalFileBytes {
 		a.off = 0
 	}
 	_, err := a.journal.WriteAt(record[:size], a.off)

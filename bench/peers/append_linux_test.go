@@ -35,7 +35,7 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if err := a.append(make([]byte, limitBufferBytes+1)); err == nil {
+	if err := a.append(make([]byte, writeBufferBytes+1)); err == nil {
 		t.Error("append accepted more data than the buffer holds")
 	}
 }
@@ -50,7 +50,7 @@ func readJournalHead(t *testing.T, name string) []byte {
 		return nil
 	}
 	defer f.Close()
-	text := make([]byte, 801*limitBlockBytes)
+	text := make([]byte, 801*directIOBlockBytes)
 	if _, err := f.ReadAt(text, 0); err != nil {
 		t.Error(err)
 	}

@@ -13,7 +13,7 @@ import (
 // transaction per call.
 type boltEngine struct{ db *bbolt.DB }
 
-func bucket() []byte { return []byte("bench") }
+func bucketName() []byte { return []byte("bench") }
 
 func openBbolt(dir string) (workload.Engine, error) {
 	db, err := bbolt.Open(filepath.Join(dir, "bbolt"), 0o600, nil)
@@ -21,7 +21,7 @@ func openBbolt(dir string) (workload.Engine, error) {
 		return nil, err
 	}
 	err = db.Update(func(tx *bbolt.Tx) error {
-		_, err := tx.CreateBucket(bucket())
+		_, err := tx.CreateBucket(bucketName())
 		return err
 	})
 	return &boltEngine{db}, err
@@ -29,7 +29,7 @@ func openBbolt(dir string) (workload.Engine, error) {
 
 func (e *boltEngine) Commit(rows []workload.Row) error {
 	return e.db.Update(func(tx *bbolt.Tx) error {
-		b := tx.Bucket(bucket())
+		b := tx.Bucket(bucketName())
 		for _, row := range rows {
 			if err := b.Put(row.Key, row.Value); err != nil {
 				return err
@@ -41,7 +41,7 @@ func (e *boltEngine) Commit(rows []workload.Row) error {
 
 func (e *boltEngine) Get(key []byte, found func(value []byte)) error {
 	return e.db.View(func(tx *bbolt.Tx) error {
-		value := tx.Bucket(bucket()).Get(key)
+		value := tx.Bucket(bucketName()).Get(key)
 		if value == nil {
 			return fmt.Errorf("key %x is missing", key)
 		}
@@ -52,7 +52,7 @@ func (e *boltEngine) Get(key []byte, found func(value []byte)) error {
 
 func (e *boltEngine) Scan(each func(key, value []byte)) error {
 	return e.db.View(func(tx *bbolt.Tx) error {
-		c := tx.Bucket(bucket()).Cursor()
+		c := tx.Bucket(bucketName()).Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {
 			each(key, value)
 		}

@@ -31,7 +31,7 @@ const (
 
 // postgresCluster is a single PostgreSQL server and its data directory (a "database cluster" in
 // PostgreSQL's terms).
-type cluster struct {
+type postgresCluster struct {
 	bin         string // directory of the PostgreSQL binaries
 	dir         string
 	port        int
@@ -44,15 +44,15 @@ type cluster struct {
 // settings returns a configuration that follows the PostgreSQL manual's advice for a nearly
 // dedicated machine. All durability settings are on, as they are by default. Shared memory is of
 // type sysv because the kernel reports the usage of that type, but not of the default type.
-func (cl *cluster) settings() []string {
+func (cl *postgresCluster) settings() []string {
 	var machine syscall.Sysinfo_t
 	_ = syscall.Sysinfo(&machine) // on failure the size stays zero, and the minimum sizes apply
-	memory := int64(machine.Totalram) * int64(machine.Unit) >> 20
+	memoryMiB := int64(machine.Totalram) * int64(machine.Unit) >> 20
 	return []string{
 		"listen_addresses=127.0.0.1", "port=" + strconv.Itoa(cl.port), "unix_socket_directories=", "ssl=off",
 		"max_connections=200",
-		fmt.Sprintf("shared_buffers=%dMB", max(128, memory/4)),
-		fmt.Sprintf("effective_cache_size=%dMB", max(256, memory/2)),
+		fmt.Sprintf("shared_buffers=%dMB", max(128, memoryMiB/4)),
+		fmt.Sprintf("effective_cache_size=%dMB", max(256, memoryMiB/2)),
 		"max_wal_size=4GB", "checkpoint_timeout=15min",
 		"random_page_cost=1.1", "jit=off",
 		"fsync=on", "synchronous_commit=on", "full_page_writes=on",
@@ -62,8 +62,8 @@ func (cl *cluster) settings() []string {
 
 // newPostgresCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root,
 // so under root the server runs as the user "postgres", which the distribution's package creates.
-func newCluster(dir string) (*cluster, error) {
-	cl := &cluster{dir: dir, procAttr: &syscall.SysProcAttr{}}
+func newPostgresCluster(dir string) (*postgresCluster, error) {
+	cl := &postgresCluster{dir: dir, procAttr: &syscall.SysProcAttr{}}
 	var err error
 	if cl.bin, err = postgresBinDir(); err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func postgresBinDir() (string, error) {
 
 // usePostgresUser makes the server run as the user "postgres". That user gets ownership of the data
 // directory, and permission to traverse its parent.
-func (cl *cluster) usePostgresUser() error {
+func (cl *postgresCluster) usePostgresUser() error {
 	u, err := user.Lookup("postgres")
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (cl *cluster) usePostgresUser() error {
 	return errors.Join(os.Chown(cl.dir, int(uid), int(gid)), os.Chmod(filepath.Dir(cl.dir), 0o711))
 }
 
-func (cl *cluster) command(name string, args ...string) *exec.Cmd {
+func (cl *postgresCluster) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(cl.bin, name), args...)
 	cmd.Dir, cmd.SysProcAttr = cl.dir, cl.procAttr
 	cmd.Env = append(os.Environ(), "LC_ALL=C")
@@ -132,7 +132,7 @@ func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 
 // runClient runs a PostgreSQL client program against the server, as the user that runs the
 // benchmark.
-func (cl *cluster) runClient(name string, args ...string) error {
+func (cl *postgresCluster) runClient(name string, args ...string) error {
 	args = append([]string{"--host=127.0.0.1", "--port=" + strconv.Itoa(cl.port), "--username=bench"}, args...)
 	if out, err := exec.Command(filepath.Join(cl.bin, name), args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", name, err, out)
@@ -141,7 +141,7 @@ func (cl *cluster) runClient(name string, args ...string) error {
 }
 
 // start starts the server and waits until it accepts connections.
-func (cl *cluster) start() error {
+func (cl *postgresCluster) start() error {
 	args := []string{"-D", cl.dir}
 	for _, setting := range cl.settings() {
 		args = append(args, "-c", setting)
@@ -176,15 +176,15 @@ func (cl *cluster) start() error {
 	}
 }
 
-func (cl *cluster) dial() (*pgconn.PgConn, error) {
+func (cl *postgresCluster) dial() (*pgconn.PgConn, error) {
 	return pgconn.Connect(context.Background(), fmt.Sprintf("host=127.0.0.1 port=%d user=bench dbname=postgres sslmode=disable", cl.port))
 }
 
 // StartupTime returns how long the server took to accept connections. It does not include initdb.
-func (cl *cluster) Started() time.Duration { return cl.startupTime }
+func (cl *postgresCluster) StartupTime() time.Duration { return cl.startupTime }
 
 // Memory returns the private memory of all server processes plus their shared memory.
-func (cl *cluster) Memory() (int64, bool) {
+func (cl *postgresCluster) Memory() (int64, bool) {
 	private, ok := workload.MemoryOf(cl.cmd.Process.Pid)
 	shared, err := sharedMemory(cl.cmd.Process.Pid)
 	return private + shared, ok && err == nil
@@ -214,10 +214,10 @@ func sharedMemory(pid int) (total int64, err error) {
 }
 
 // Close stops the server without a clean shutdown, since its files are not needed afterwards.
-func (cl *cluster) Close() error { return cl.crash() }
+func (cl *postgresCluster) Close() error { return cl.crash() }
 
 // crash stops the server without a checkpoint.
-func (cl *cluster) crash() error {
+func (cl *postgresCluster) crash() error {
 	_ = cl.cmd.Process.Signal(syscall.SIGQUIT) // the process may have exited already
 	select {
 	case <-cl.exited:

@@ -10,16 +10,16 @@ import (
 )
 
 // postgresCluster is a stub: it is implemented only on Linux.
-type cluster struct{ dir string }
+type postgresCluster struct{ dir string }
 
 var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory is counted as Linux tells it")
 
-func newCluster(string) (*cluster, error) { return nil, errLinuxOnly }
+func newPostgresCluster(string) (*postgresCluster, error) { return nil, errLinuxOnly }
 
-func (cl *cluster) runClient(string, ...string) error { return errLinuxOnly }
-func (cl *cluster) start() error                      { return errLinuxOnly }
-func (cl *cluster) dial() (*pgconn.PgConn, error)     { return nil, errLinuxOnly }
-func (cl *cluster) Started() time.Duration            { return 0 }
-func (cl *cluster) Memory() (bytes int64, ok bool)    { return 0, false }
-func (cl *cluster) crash() error                      { return errLinuxOnly }
-func (cl *cluster) Close() error                      { return errLinuxOnly }
+func (cl *postgresCluster) runClient(string, ...string) error { return errLinuxOnly }
+func (cl *postgresCluster) start() error                      { return errLinuxOnly }
+func (cl *postgresCluster) dial() (*pgconn.PgConn, error)     { return nil, errLinuxOnly }
+func (cl *postgresCluster) StartupTime() time.Duration        { return 0 }
+func (cl *postgresCluster) Memory() (bytes int64, ok bool)    { return 0, false }
+func (cl *postgresCluster) crash() error                      { return errLinuxOnly }
+func (cl *postgresCluster) Close() error                      { return errLinuxOnly }

@@ -91,7 +91,7 @@ func compare(args []string) error {
 		{"http", "postgres", []string{self, "postgres"}, nil},
 		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, baselineWorkloads()},
 		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
-		{"http", "mongodb", []string{self, "mongodb-load"}, loadWorkloads},
+		{"http", "mongodb", []string{self, "mongodb-load"}, bulkLoadWorkloads},
 		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},
 		{"http", "followers", []string{*bench, "http", "-subject", "followers", "-followers", "-bin", *server}, mainWorkloads()},
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},

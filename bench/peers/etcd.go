@@ -36,10 +36,10 @@ func (c *etcdCluster) open(dir string) error {
 		return err
 	}
 	for i := range 3 {
-		clients, peers := "http://"+addrs[i], "http://"+addrs[3+i]
+		clientURL, peerURL := "http://"+addrs[i], "http://"+addrs[3+i]
 		if err := c.start(fmt.Sprint(dir, "/", i), "etcd", "--name", fmt.Sprint("m", i),
-			"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers,
-			"--initial-advertise-peer-urls", peers,
+			"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL, "--listen-peer-urls", peerURL,
+			"--initial-advertise-peer-urls", peerURL,
 			"--initial-cluster", fmt.Sprintf("m0=http://%s,m1=http://%s,m2=http://%s", addrs[3], addrs[4], addrs[5]),
 		); err != nil {
 			return err

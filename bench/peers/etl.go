@@ -30,12 +30,12 @@ func runETL(args []string) error {
 
 // warehouse is a PostgreSQL server that serves as the ETL destination.
 type warehouse struct {
-	*cluster
+	*postgresCluster
 	conn *pgconn.PgConn
 }
 
 func openWarehouse(dir string) (workload.Warehouse, error) {
-	cl, err := newCluster(dir)
+	cl, err := newPostgresCluster(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -65,5 +65,5 @@ func (w warehouse) Copy(statement string, lines []byte) error {
 }
 
 func (w warehouse) Close() error {
-	return errors.Join(w.conn.Close(context.Background()), w.cluster.Close())
+	return errors.Join(w.conn.Close(context.Background()), w.postgresCluster.Close())
 }

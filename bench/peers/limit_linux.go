@@ -24,9 +24,9 @@ type limitEngine struct {
 }
 
 const (
-	limitBlockBytes   = 4096
-	limitJournalBytes = 512 << 20
-	limitBufferBytes  = 4 << 20
+	directIOBlockBytes = 4096
+	journalFileBytes   = 512 << 20
+	writeBufferBytes   = 4 << 20
 )
 
 func openLimit(dir string) (workload.Engine, error) {
@@ -38,7 +38,7 @@ func openLimit(dir string) (workload.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &limitEngine{journal: f, buffer: alignedBuffer(limitBufferBytes), rows: map[string][]byte{}}, nil
+	return &limitEngine{journal: f, buffer: alignedBuffer(writeBufferBytes), rows: map[string][]byte{}}, nil
 }
 
 func (e *limitEngine) Commit(rows []workload.Row) error {
@@ -46,11 +46,11 @@ func (e *limitEngine) Commit(rows []workload.Row) error {
 	for _, row := range rows {
 		record = append(append(record, row.Key...), row.Value...)
 	}
-	size := (len(record) + limitBlockBytes - 1) / limitBlockBytes * limitBlockBytes
-	if size > limitBufferBytes {
-		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, limitBufferBytes)
+	size := (len(record) + directIOBlockBytes - 1) / directIOBlockBytes * directIOBlockBytes
+	if size > writeBufferBytes {
+		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, writeBufferBytes)
 	}
-	if e.off+int64(size) > limitJournalBytes {
+	if e.off+int64(size) > journalFileBytes {
 		e.off = 0
 	}
 	if _, err := e.journal.WriteAt(e.buffer[:size], e.off); err != nil {
@@ -98,7 +98,7 @@ func writeZeros(name string) error {
 	}
 	defer f.Close()
 	zeros := make([]byte, 1<<20)
-	for range limitJournalBytes / len(zeros) {
+	for range journalFileBytes / len(zeros) {
 		if _, err := f.Write(zeros); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func writeZeros(name string) error {
 // alignedBuffer returns a buffer of size bytes whose address is a multiple of directIOBlockBytes,
 // as direct I/O requires.
 func alignedBuffer(size int) []byte {
-	b := make([]byte, size+limitBlockBytes)
-	skip := limitBlockBytes - int(uintptr(unsafe.Pointer(&b[0]))%limitBlockBytes)
+	b := make([]byte, size+directIOBlockBytes)
+	skip := directIOBlockBytes - int(uintptr(unsafe.Pointer(&b[0]))%directIOBlockBytes)
 	return b[skip : skip+size]
 }

@@ -88,10 +88,10 @@ func run(args []string) error {
 	case "mongodb-load":
 		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
 			if len(c.Only) == 0 {
-				c.Only = loadWorkloads
+				c.Only = bulkLoadWorkloads
 			}
-			if slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(loadWorkloads, name) }) {
-				return nil, fmt.Errorf("-only: there are %s", strings.Join(loadWorkloads, " and "))
+			if slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(bulkLoadWorkloads, name) }) {
+				return nil, fmt.Errorf("-only: there are %s", strings.Join(bulkLoadWorkloads, " and "))
 			}
 			return workload.RunDatabase(c, "mongodb", openStandalone)
 		})

@@ -12,7 +12,7 @@ import (
 )
 
 // bulkLoadWorkloads lists the workloads that run on a standalone mongod.
-var loadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
+var bulkLoadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
 
 // standalone is a single mongod without an oplog, for the bulk load workloads. Its clients share
 // the driver's connection pool.

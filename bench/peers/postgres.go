@@ -15,7 +15,7 @@ import (
 
 // createOrdersTable is the conventional schema for documents: the ID as primary key, and the
 // document as JSONB.
-const createOrders = `create table orders (id text primary key, doc jsonb not null)`
+const createOrdersTable = `create table orders (id text primary key, doc jsonb not null)`
 
 // statements holds the statements that each connection prepares, by name.
 var statements = map[string]string{
@@ -32,18 +32,18 @@ const copyRows = 10_000
 
 // postgres is a workload.Database on a PostgreSQL cluster that was started for it.
 type postgres struct {
-	*cluster
+	*postgresCluster
 	orders workload.OrderGenerator
 }
 
 // openPostgres creates a cluster in dir, with the table of orders.
 func openPostgres(dir string, orders workload.OrderGenerator) (workload.Database, error) {
-	cl, err := newCluster(dir)
+	cl, err := newPostgresCluster(dir)
 	if err != nil {
 		return nil, err
 	}
-	db := &postgres{cluster: cl, orders: orders}
-	if err := db.exec(createOrders); err != nil {
+	db := &postgres{postgresCluster: cl, orders: orders}
+	if err := db.exec(createOrdersTable); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil

@@ -58,7 +58,7 @@ type catchUpRound struct {
 // run adds the replica twice: first under client load, and then without clients. The baseline
 // latency is measured before the first catch-up, and again after that replica has been removed.
 func (r *catchUpRound) run(collected *results) error {
-	if err := r.load(); err != nil {
+	if err := r.setUp(); err != nil {
 		return err
 	}
 	var baseline, duringCatchUp latencies
@@ -86,7 +86,7 @@ func (r *catchUpRound) run(collected *results) error {
 
 // setUp creates the database on A and B, connects the clients to A, stores the orders, and waits
 // until B has them too.
-func (r *catchUpRound) load() error {
+func (r *catchUpRound) setUp() error {
 	if err := r.cluster.database(0, catchUpDatabase).createOnNodes(`"A","B"`); err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func (r *clusterRound) measureSlowMember(cluster *httpCluster) error {
 // carries the position of the write in the header Rookery-After, which makes the second node wait
 // until it has received that write.
 func (r *clusterRound) measureLag(cluster *httpCluster) error {
-	const idle = 2 * time.Millisecond
+	const pause = 2 * time.Millisecond
 	source, err1 := cluster.connect(0, replicatedName)
 	replica, err2 := cluster.connect(1, replicatedName)
 	unreplicated, err3 := cluster.connect(0, unreplicatedName)
@@ -77,14 +77,14 @@ func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	}
 	<-time.After(r.config.duration()) // let the replication of earlier writes finish
 	var lags, baselines []time.Duration
-	for began := time.Now(); time.Since(began) < 2*r.config.duration(); <-time.After(idle) {
+	for began := time.Now(); time.Since(began) < 2*r.config.duration(); <-time.After(pause) {
 		order := r.lastNumber.Add(1)
 		err := source.putRetryable(order, "")
 		start := time.Now()
 		replica.extraHeader = append([]byte("Rookery-After: "), source.position...)
 		err = errors.Join(err, replica.Get(order))
 		lags = append(lags, time.Since(start))
-		<-time.After(idle)
+		<-time.After(pause)
 		start = time.Now()
 		if err := errors.Join(err, unreplicated.Put(order), unreplicated.Get(order)); err != nil {
 			return err
@@ -96,10 +96,10 @@ func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	return nil
 }
 
-func (r *clusterRound) addPercentiles(median, p99 string, times []time.Duration) {
+func (r *clusterRound) addPercentiles(medianName, p99Name string, times []time.Duration) {
 	slices.Sort(times)
-	r.results.add(median, "µs", float64(times[len(times)/2].Microseconds()))
-	r.results.add(p99, "µs", float64(times[len(times)*99/100].Microseconds()))
+	r.results.add(medianName, "µs", float64(times[len(times)/2].Microseconds()))
+	r.results.add(p99Name, "µs", float64(times[len(times)*99/100].Microseconds()))
 }
 
 // measureCatchUp stops the third node, loads orders into the other two, and measures how fast the

@@ -92,7 +92,7 @@ const (
 type LocalDatabase interface {
 	Database
 	// StartupTime returns how long the server took to become ready.
-	Started() time.Duration
+	StartupTime() time.Duration
 	// Memory returns the memory of the server's processes. It excludes file-backed pages, which are
 	// cache. ok is false if the system does not report memory usage.
 	Memory() (bytes int64, ok bool)

@@ -63,7 +63,7 @@ func (r *databaseRound) measureIdle() error {
 	if r.local == nil {
 		return nil
 	}
-	r.add(ServerStart, "ms", milliseconds(r.local.Started()))
+	r.add(ServerStart, "ms", milliseconds(r.local.StartupTime()))
 	if bytes, ok := r.local.Memory(); ok {
 		r.add(MemoryIdle, "MB", float64(bytes)/1e6)
 	}
@@ -104,7 +104,7 @@ func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 			wg.Go(func() { errs[g] = c.Load(first+uint64(g)*perClient, perClient) })
 		}
 		wg.Wait()
-		err := cmp.Or(firstError(errs), r.settle())
+		err := cmp.Or(firstError(errs), r.awaitFollowers())
 		took = time.Since(began)
 		return err
 	})
@@ -172,7 +172,7 @@ func (r *databaseRound) measureRate(clients, ordersPerStep int, newStep func(c C
 // withConns opens one connection per client, calls fn, and closes the connections. It samples the
 // server's memory while they are still open.
 func (r *databaseRound) withConns(clients int, fn func(conns []Conn) error) error {
-	if err := r.settle(); err != nil {
+	if err := r.awaitFollowers(); err != nil {
 		return err
 	}
 	conns := make([]Conn, clients)
@@ -196,7 +196,7 @@ func (r *databaseRound) withConns(clients int, fn func(conns []Conn) error) erro
 
 // awaitFollowers waits until the followers of a ReplicatedDatabase have all orders. For other
 // databases, it does nothing.
-func (r *databaseRound) settle() error {
+func (r *databaseRound) awaitFollowers() error {
 	if db, ok := r.db.(ReplicatedDatabase); ok {
 		return db.Settle()
 	}

@@ -34,7 +34,7 @@ func (d *memoryDatabase) Close() error {
 	return nil
 }
 
-func (d *memoryDatabase) Started() time.Duration { return time.Millisecond }
+func (d *memoryDatabase) StartupTime() time.Duration { return time.Millisecond }
 
 func (d *memoryDatabase) Memory() (int64, bool) { return 1e6, true }
 

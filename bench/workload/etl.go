@@ -51,14 +51,14 @@ const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Empl
 
 // RunETL measures ETL from s.Bin to a second server.
 func RunETL(c *Config, subject string, s Server) ([]Result, error) {
-	list, err := runETL(c, subject, s, RookeryETLWorkloads(), (*etlRound).measureRookeryETL)
+	list, err := runETLRounds(c, subject, s, RookeryETLWorkloads(), (*etlRound).measureRookeryETL)
 	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Outage) {
 		return list, err
 	}
 	// Repeat the run without a task, as a control. The source's own flushes and syncs change the
 	// latency from phase to phase by more than a task does. Each phase must therefore be compared
 	// with the same phase of the control, rather than with the first phase.
-	control, err := runETL(c, subject, s, RookeryETLWorkloads(), func(r *etlRound) error {
+	control, err := runETLRounds(c, subject, s, RookeryETLWorkloads(), func(r *etlRound) error {
 		r.isControl = true
 		return r.measureRookeryETL()
 	})
@@ -81,7 +81,7 @@ type etlRound struct {
 
 // runETLRounds runs the rounds of an ETL benchmark. In each round, it starts a source server, loads
 // the orders into it, and calls measure. known lists the workloads that c.Only may name.
-func runETL(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
+func runETLRounds(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}

@@ -24,7 +24,7 @@ create table orders (id text primary key, no text, company text, employee text, 
 // RunETLToWarehouse measures ETL from s.Bin to PostgreSQL. For each round, it calls open to start a
 // server in a new directory.
 func RunETLToWarehouse(c *Config, subject string, s Server, open func(dir string) (Warehouse, error)) ([]Result, error) {
-	return runETL(c, subject, s, PostgresETLWorkloads(), func(r *etlRound) error {
+	return runETLRounds(c, subject, s, PostgresETLWorkloads(), func(r *etlRound) error {
 		w, err := open(r.dir)
 		if err != nil {
 			return err

@@ -281,7 +281,7 @@ func startHTTPDatabase(s Server, dir string, orders OrderGenerator) (*localHTTPD
 	return d, nil
 }
 
-func (d *localHTTPDatabase) Started() time.Duration { return d.startupTime }
+func (d *localHTTPDatabase) StartupTime() time.Duration { return d.startupTime }
 
 func (d *localHTTPDatabase) Memory() (int64, bool) { return MemoryOf(d.process.cmd.Process.Pid) }
 

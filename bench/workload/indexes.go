@@ -76,11 +76,11 @@ func (r *databaseRound) measurePatchAll() error {
 
 // timeAllOrders times work, which processes every order, and records its rate.
 func (r *databaseRound) timeAllOrders(name string, work func() error) error {
-	if err := r.settle(); err != nil {
+	if err := r.awaitFollowers(); err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := cmp.Or(work(), r.settle()); err != nil {
+	if err := cmp.Or(work(), r.awaitFollowers()); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	r.add(name, "1/s", float64(r.nextOrder.Load())/time.Since(began).Seconds())

@@ -11,22 +11,22 @@ import (
 // measurePuts measures durable puts of new keys with 1, 64 and 512 writers, and the bytes that the
 // 64 writers cause to be written.
 func (r *engineRound) measurePuts() error {
-	next := &atomic.Uint64{}
-	next.Store(r.loaded)
+	nextDocument := &atomic.Uint64{}
+	nextDocument.Store(r.loaded)
 	if r.config.wants(Put1) {
-		rate, err := r.putRate(next, 1, func() func([]Row) error { return r.engine.Commit }, nil)
+		rate, err := r.putRate(nextDocument, 1, func() func([]Row) error { return r.engine.Commit }, nil)
 		if err != nil {
 			return fmt.Errorf("%s: %w", Put1, err)
 		}
 		r.add(Put1, "1/s", rate)
 	}
 	if r.config.wants(Put64, P99Put64, Bytes64) {
-		if err := r.measurePutsAndWrittenBytes(next); err != nil {
+		if err := r.measurePutsAndWrittenBytes(nextDocument); err != nil {
 			return fmt.Errorf("%s: %w", Put64, err)
 		}
 	}
 	if r.config.wants(Put512) {
-		rate, err := r.groupCommitRate(next, 512, nil)
+		rate, err := r.groupCommitRate(nextDocument, 512, nil)
 		if err != nil {
 			return fmt.Errorf("%s: %w", Put512, err)
 		}
@@ -37,14 +37,14 @@ func (r *engineRound) measurePuts() error {
 
 // measurePutsAndWrittenBytes runs put/64, and counts the bytes written to the disk until everything
 // has been flushed.
-func (r *engineRound) measurePutsAndWrittenBytes(next *atomic.Uint64) error {
+func (r *engineRound) measurePutsAndWrittenBytes(nextDocument *atomic.Uint64) error {
 	if err := r.engine.Settle(); err != nil {
 		return err
 	}
 	before, haveBefore := bytesToDisk()
-	first := next.Load()
+	first := nextDocument.Load()
 	var times latencies
-	rate, err := r.groupCommitRate(next, 64, &times)
+	rate, err := r.groupCommitRate(nextDocument, 64, &times)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (r *engineRound) measurePutsAndWrittenBytes(next *atomic.Uint64) error {
 		return err
 	}
 	if after, ok := bytesToDisk(); ok && haveBefore {
-		r.add(Bytes64, "B", float64(after-before)/float64(next.Load()-first))
+		r.add(Bytes64, "B", float64(after-before)/float64(nextDocument.Load()-first))
 	}
 	return nil
 }
@@ -62,11 +62,11 @@ func (r *engineRound) measurePutsAndWrittenBytes(next *atomic.Uint64) error {
 // putRate returns the puts per second of the given number of writers. Each writer gets a commit
 // function from newCommitFunc, and calls it with one row at a time. The writers take the numbers of
 // their new documents from nextDocument. If times is not nil, it receives the latencies.
-func (r *engineRound) putRate(next *atomic.Uint64, writers int, newCommitFunc func() func([]Row) error, times *latencies) (float64, error) {
+func (r *engineRound) putRate(nextDocument *atomic.Uint64, writers int, newCommitFunc func() func([]Row) error, times *latencies) (float64, error) {
 	return measure(r.config, writers, func(int) (func() error, int) {
 		row, commit := make([]Row, 1), newCommitFunc()
 		return func() error {
-			i := next.Add(1) - 1
+			i := nextDocument.Add(1) - 1
 			row[0].Key = appendKey(row[0].Key[:0], i)
 			row[0].Value = r.documents.appendTo(row[0].Value[:0], i)
 			return commit(row)
@@ -76,13 +76,13 @@ func (r *engineRound) putRate(next *atomic.Uint64, writers int, newCommitFunc fu
 
 // groupCommitRate is like putRate, but merges the rows of all writers into as few commits as
 // possible.
-func (r *engineRound) groupCommitRate(next *atomic.Uint64, writers int, times *latencies) (float64, error) {
+func (r *engineRound) groupCommitRate(nextDocument *atomic.Uint64, writers int, times *latencies) (float64, error) {
 	gc := newGroupCommitter(r.engine)
 	var running sync.WaitGroup
 	for range gc.runnerCount(writers) {
 		running.Go(gc.run)
 	}
-	rate, err := r.putRate(next, writers, gc.newCommitFunc, times)
+	rate, err := r.putRate(nextDocument, writers, gc.newCommitFunc, times)
 	gc.close()
 	running.Wait()
 	return rate, err

@@ -38,7 +38,7 @@ func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 // RunRegress measures the new build (candidate) and the base build alternately, for a total time of
 // about budget. A pair is one measurement of each build; the build that goes first changes from one
 // pair to the next.
-func RunRegress(c *Config, s, base Server, budget time.Duration) ([]Change, error) {
+func RunRegress(c *Config, candidate, base Server, budget time.Duration) ([]Change, error) {
 	singleRound := *c
 	singleRound.Rounds, singleRound.quiet = 1, true
 	if len(singleRound.Only) == 0 {
@@ -51,7 +51,7 @@ func RunRegress(c *Config, s, base Server, budget time.Duration) ([]Change, erro
 		if isBase {
 			return RunHTTP(&singleRound, "base", base)
 		}
-		return RunHTTP(&singleRound, "new", s)
+		return RunHTTP(&singleRound, "new", candidate)
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 
 // subscriptionFixture is the setup on which the subscription workloads run: a server with one
 // database, and a Go client store for the workers. It implements Feed.
-type subscriber struct {
+type subscriptionFixture struct {
 	config            *Config
 	results           *results
 	db                *localHTTPDatabase
@@ -35,7 +35,7 @@ func rawOrderNo(o rawOrder) string {
 	return string(o.JSON[numberOffset : numberOffset+numberBytes])
 }
 
-func startSubscriber(c *Config, server Server, dir string, collected *results) (*subscriber, error) {
+func startSubscriptionFixture(c *Config, server Server, dir string, collected *results) (*subscriptionFixture, error) {
 	db, err := startHTTPDatabase(server, dir, newDocumentGenerator(orderBytes).appendTo)
 	if err != nil {
 		return nil, err
@@ -45,16 +45,16 @@ func startSubscriber(c *Config, server Server, dir string, collected *results) (
 		db.process.kill()
 		return nil, err
 	}
-	return &subscriber{config: c, results: collected, db: db, store: store}, nil
+	return &subscriptionFixture{config: c, results: collected, db: db, store: store}, nil
 }
 
-func (s *subscriber) Close() error {
+func (s *subscriptionFixture) Close() error {
 	err := s.store.Close(context.Background())
 	s.db.process.kill()
 	return errors.Join(err, os.RemoveAll(s.db.dir))
 }
 
-func (s *subscriber) withConn(fn func(Conn) error) error {
+func (s *subscriptionFixture) withConn(fn func(Conn) error) error {
 	c, err := s.db.Connect()
 	if err != nil {
 		return err
@@ -63,22 +63,22 @@ func (s *subscriber) withConn(fn func(Conn) error) error {
 	return fn(c)
 }
 
-func (s *subscriber) Load(count uint64) error {
+func (s *subscriptionFixture) Load(count uint64) error {
 	return s.withConn(func(c Conn) error { return c.Load(1, count) })
 }
 
 // subscribe creates a subscription that delivers the orders from the beginning, and returns its
 // name. whereClause is appended to the query "from Orders"; it is empty or starts with a space.
-func (s *subscriber) subscribe(where string) (string, error) {
+func (s *subscriptionFixture) subscribe(whereClause string) (string, error) {
 	ctx, cancel := newTimeoutContext()
 	defer cancel()
 	s.subscriptionCount++
 	return s.store.Subscriptions().Create(ctx, goclient.Subscription{
-		Name: "orders-" + strconv.Itoa(s.subscriptionCount), Query: "from Orders" + where,
+		Name: "orders-" + strconv.Itoa(s.subscriptionCount), Query: "from Orders" + whereClause,
 	})
 }
 
-func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
+func (s *subscriptionFixture) Read(_ uint64, decode bool, each func(no string)) error {
 	name, err := s.subscribe("")
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ type workers struct {
 // startWorkers starts one worker for each subscription name, and waits until all are connected. The
 // names must be either all different or all the same; in the latter case, the workers share the
 // subscription with the concurrent strategy.
-func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
+func (s *subscriptionFixture) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	w := &workers{stop: stop, done: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
 	var connected atomic.Uint64

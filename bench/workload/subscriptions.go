@@ -38,18 +38,18 @@ const (
 // subscriptionGroup is a group of workloads that run on their own server.
 type subscriptionGroup struct {
 	names []string
-	run   func(*subscriber) error
+	run   func(*subscriptionFixture) error
 }
 
 var subscriptionGroups = []subscriptionGroup{
-	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).measureLatency},
-	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureFeedReads(s.config, s, s.results) }},
-	{[]string{Workers1, Workers4}, (*subscriber).measureConcurrentWorkers},
-	{[]string{PutBaseline, MemoryBaseline, MemoryBaselineBusy}, (*subscriber).measureBaseline},
-	{[]string{PutMany, MemoryMany}, (*subscriber).measureManyWithoutWorkers},
-	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriber).measureManyWithWorkers},
-	{[]string{FanOut}, (*subscriber).measureFanOut},
-	{[]string{Backlog, BacklogSteady}, (*subscriber).measureBacklog},
+	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriptionFixture).measureLatency},
+	{[]string{ReadRaw, ReadDecoded}, func(s *subscriptionFixture) error { return measureFeedReads(s.config, s, s.results) }},
+	{[]string{Workers1, Workers4}, (*subscriptionFixture).measureConcurrentWorkers},
+	{[]string{PutBaseline, MemoryBaseline, MemoryBaselineBusy}, (*subscriptionFixture).measureBaseline},
+	{[]string{PutMany, MemoryMany}, (*subscriptionFixture).measureManyWithoutWorkers},
+	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriptionFixture).measureManyWithWorkers},
+	{[]string{FanOut}, (*subscriptionFixture).measureFanOut},
+	{[]string{Backlog, BacklogSteady}, (*subscriptionFixture).measureBacklog},
 }
 
 func subscriptionWorkloads() (names []string) {
@@ -76,9 +76,9 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 			if !c.wants(group.names...) {
 				continue
 			}
-			sub, err := startSubscriber(c, s, dir+"/data", &collected)
+			fixture, err := startSubscriptionFixture(c, s, dir+"/data", &collected)
 			if err == nil {
-				err = errors.Join(group.run(sub), sub.Close())
+				err = errors.Join(group.run(fixture), fixture.Close())
 			}
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", group.names[0], err)
@@ -90,7 +90,7 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 
 // measureLatency measures the delivery latency while one client puts orders at a fixed rate and one
 // worker waits for them.
-func (s *subscriber) measureLatency() error {
+func (s *subscriptionFixture) measureLatency() error {
 	warmUpCount := uint64(s.config.warmUp().Seconds() * latencyPutRate)
 	count := warmUpCount + uint64(max(1, 2*s.config.duration().Seconds()*latencyPutRate))
 	sent, acked, handled := make([]time.Time, count+1), make([]time.Time, count+1), make([]time.Time, count+1)
@@ -128,17 +128,17 @@ func (s *subscriber) measureLatency() error {
 	return nil
 }
 
-func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
+func (s *subscriptionFixture) addDelays(medianName, p99Name string, from, until []time.Time) {
 	delays := latencies{byGoroutine: make([][]time.Duration, 1)}
 	for i := range from {
 		delays.add(0, max(0, until[i].Sub(from[i])))
 	}
-	s.results.add(median, "ms", milliseconds(delays.percentile(50)))
-	s.results.add(p99, "ms", milliseconds(delays.percentile(99)))
+	s.results.add(medianName, "ms", milliseconds(delays.percentile(50)))
+	s.results.add(p99Name, "ms", milliseconds(delays.percentile(99)))
 }
 
 // measureConcurrentWorkers delivers the same orders first to one slow worker, and then to four.
-func (s *subscriber) measureConcurrentWorkers() error {
+func (s *subscriptionFixture) measureConcurrentWorkers() error {
 	count := max(10, uint64(s.config.duration()/handlerDelay)*3/2)
 	if err := s.Load(count); err != nil {
 		return err
@@ -151,7 +151,7 @@ func (s *subscriber) measureConcurrentWorkers() error {
 		if err != nil {
 			return err
 		}
-		rate, err := s.drain(slices.Repeat([]string{name}, w.workers), count, func(orders []rawOrder) {
+		rate, err := s.measureDeliveryRate(slices.Repeat([]string{name}, w.workers), count, func(orders []rawOrder) {
 			for range orders {
 				<-time.After(handlerDelay)
 			}
@@ -166,7 +166,7 @@ func (s *subscriber) measureConcurrentWorkers() error {
 
 // measureDeliveryRate starts one worker for each name, waits until they have handled count orders
 // in total, and returns the rate in orders per second.
-func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
+func (s *subscriptionFixture) measureDeliveryRate(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
 	var received atomic.Uint64
 	var took atomic.Int64
 	began := time.Now()
@@ -182,7 +182,7 @@ func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)
 }
 
 // measureBacklog measures whether delivery slows down in the course of a large backlog.
-func (s *subscriber) measureBacklog() error {
+func (s *subscriptionFixture) measureBacklog() error {
 	count := s.config.bulkCount()
 	if err := s.Load(count); err != nil {
 		return err

@@ -34,14 +34,14 @@ const (
 	employeeCount     = 100 // number of distinct employees that newTemplate generates
 )
 
-func (s *subscriber) measureBaseline() error {
+func (s *subscriptionFixture) measureBaseline() error {
 	s.addMemory(MemoryBaseline)
 	_, err := s.measurePuts(PutBaseline)
 	s.addMemory(MemoryBaselineBusy)
 	return err
 }
 
-func (s *subscriber) measureManyWithoutWorkers() error {
+func (s *subscriptionFixture) measureManyWithoutWorkers() error {
 	if _, err := s.subscribeMany(employeeFilter); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (s *subscriber) measureManyWithoutWorkers() error {
 	return err
 }
 
-func (s *subscriber) measureManyWithWorkers() error {
+func (s *subscriptionFixture) measureManyWithWorkers() error {
 	names, err := s.subscribeMany(employeeFilter)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (s *subscriber) measureManyWithWorkers() error {
 	return workers.finish(err, &received, want)
 }
 
-func (s *subscriber) measureFanOut() error {
+func (s *subscriptionFixture) measureFanOut() error {
 	count := s.config.bulkCount() / 500
 	if err := s.Load(count); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (s *subscriber) measureFanOut() error {
 	if err != nil {
 		return err
 	}
-	rate, err := s.drain(names, count*manySubscriptions, func([]rawOrder) {})
+	rate, err := s.measureDeliveryRate(names, count*manySubscriptions, func([]rawOrder) {})
 	s.results.add(FanOut, "1/s", rate)
 	return err
 }
@@ -92,7 +92,7 @@ func employeeFilter(i int) string {
 	return fmt.Sprintf(" where Employee = 'employees/%d-A'", i%employeeCount)
 }
 
-func (s *subscriber) subscribeMany(where func(i int) string) (names []string, err error) {
+func (s *subscriptionFixture) subscribeMany(where func(i int) string) (names []string, err error) {
 	names = make([]string, manySubscriptions)
 	for i := range names {
 		if names[i], err = s.subscribe(where(i)); err != nil {
@@ -103,7 +103,7 @@ func (s *subscriber) subscribeMany(where func(i int) string) (names []string, er
 }
 
 // measurePuts records the rate of puts under name, and returns the number of orders stored.
-func (s *subscriber) measurePuts(name string) (uint64, error) {
+func (s *subscriptionFixture) measurePuts(name string) (uint64, error) {
 	conns := make([]Conn, manyClients)
 	for i := range conns {
 		var err error
@@ -120,7 +120,7 @@ func (s *subscriber) measurePuts(name string) (uint64, error) {
 	return last.Load(), err
 }
 
-func (s *subscriber) addMemory(name string) {
+func (s *subscriptionFixture) addMemory(name string) {
 	if bytes, ok := s.db.Memory(); ok {
 		s.results.add(name, "MB", float64(bytes)/1e6)
 	}

@@ -38,16 +38,16 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	plain := "http://" + l.Addr().String()
+	plainURL := "http://" + l.Addr().String()
 	l.Close()
-	s.Args = append(s.Args, "--ServerUrl=https://127.0.0.1:0;"+plain, "--Security.UnsecuredAccessAllowed=Local")
+	s.Args = append(s.Args, "--ServerUrl=https://127.0.0.1:0;"+plainURL, "--Security.UnsecuredAccessAllowed=Local")
 	p, err := startServer(s, dir)
 	if err != nil {
 		return nil, err
 	}
 	defer p.stop()
-	r := &tlsRound{config: c, results: results{subject: subject}, host: p.url[len("https://"):]}
-	if r.db, err = createHTTPDatabase(plain, newDocumentGenerator(orderBytes).appendTo); err != nil {
+	r := &tlsBenchmark{config: c, results: results{subject: subject}, host: p.url[len("https://"):]}
+	if r.db, err = createHTTPDatabase(plainURL, newDocumentGenerator(orderBytes).appendTo); err != nil {
 		return nil, err
 	}
 	if r.tls, err = loadAdminCredentials(dir); err == nil {
@@ -65,7 +65,7 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 
 // tlsBenchmark holds the state of RunTLS. All rounds use the same server and database. requestCount
 // provides the order numbers: reads hash it to pick a loaded order, and puts use it for a new one.
-type tlsRound struct {
+type tlsBenchmark struct {
 	config       *Config
 	results      results
 	db           *httpDatabase // accessed through the http port
@@ -74,7 +74,7 @@ type tlsRound struct {
 	requestCount atomic.Uint64
 }
 
-func (r *tlsRound) load() error {
+func (r *tlsBenchmark) load() error {
 	c, err := r.db.Connect()
 	if err != nil {
 		return err
@@ -83,12 +83,12 @@ func (r *tlsRound) load() error {
 	return c.Load(0, tlsOrders)
 }
 
-func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.requestCount.Add(1)) % tlsOrders) }
+func (r *tlsBenchmark) get(c Conn) error { return c.Get(mix(r.requestCount.Add(1)) % tlsOrders) }
 
-func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.requestCount.Add(1)) }
+func (r *tlsBenchmark) put(c Conn) error { return c.Put(tlsOrders + r.requestCount.Add(1)) }
 
 // connect returns a TLS connection whose handshake happens with the first request.
-func (r *tlsRound) connect(config *tls.Config) (Conn, error) {
+func (r *tlsBenchmark) connect(config *tls.Config) (Conn, error) {
 	c, err := dial(r.host)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (r *tlsRound) connect(config *tls.Config) (Conn, error) {
 }
 
 // comparePorts measures a workload on both ports. Their order alternates from round to round.
-func (r *tlsRound) comparePorts(name string, round int, step func(Conn) error) (err error) {
+func (r *tlsBenchmark) comparePorts(name string, round int, step func(Conn) error) (err error) {
 	if !r.config.wants(name) {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (r *tlsRound) comparePorts(name string, round int, step func(Conn) error) (
 
 // measureRate returns the steps per second of tlsClients clients. Each connection first reads one
 // order, so that the TLS handshake is not measured.
-func (r *tlsRound) measureRate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
+func (r *tlsBenchmark) measureRate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
 	conns := make([]Conn, tlsClients)
 	for i := range conns {
 		c, err := connect()
@@ -134,7 +134,7 @@ func (r *tlsRound) measureRate(connect func() (Conn, error), step func(Conn) err
 
 // measureHandshakes measures clients that open a new TLS connection for each read. If sessions is
 // nil, no TLS session is resumed, so every handshake is a full one.
-func (r *tlsRound) measureHandshakes(name string, sessions tls.ClientSessionCache) error {
+func (r *tlsBenchmark) measureHandshakes(name string, sessions tls.ClientSessionCache) error {
 	if !r.config.wants(name) {
 		return nil
 	}

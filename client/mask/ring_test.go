@@ -60,8 +60,8 @@ func TestRing_RoundTrip(t *testing.T) {
 		if again, _ := r.Mask(id); again != text {
 			t.Fatalf("masking one ID twice gave %q and %q, want equal strings", text, again)
 		}
-		sealed := 16 + 16*((len(id)+1+15)/16)
-		if want := int(math.Ceil(float64(sealed*8) / math.Log2(58))); len(text) != want {
+		sealedBytes := 16 + 16*((len(id)+1+15)/16)
+		if want := int(math.Ceil(float64(sealedBytes*8) / math.Log2(58))); len(text) != want {
 			t.Fatalf("Mask() returned %d characters for %d bytes, want %d", len(text), len(id), want)
 		}
 		unmasked, version, err := r.Unmask(text)
@@ -156,7 +156,7 @@ func TestMask_HidesCollection(t *testing.T) {
 	}
 }
 
-func TestRing_OldKeysUnmaskOnly(t *testing.T) {
+func TestRing_MasksWithNewestKeyAndUnmasksWithAny(t *testing.T) {
 	oldRing, mixedRing, newRing := newTestRing(t, 1), newTestRing(t, 2, 1), newTestRing(t, 2)
 	text := mustMask(t, oldRing, "users/1-A")
 	id, version, err := mixedRing.Unmask(text)

@@ -65,21 +65,21 @@ func run(args []string) error {
 	case "engine":
 		return runEngine(args[1:])
 	case "http":
-		return runServer("http", workload.RunHTTP, args[1:])
+		return runServerWorkload("http", workload.RunHTTP, args[1:])
 	case "text":
-		return runServer("text", workload.RunHTTPText, args[1:])
+		return runServerWorkload("text", workload.RunHTTPText, args[1:])
 	case "cluster":
-		return runServer("cluster", workload.RunHTTPCluster, args[1:])
+		return runServerWorkload("cluster", workload.RunHTTPCluster, args[1:])
 	case "catch-up":
-		return runServer("catch-up", workload.RunCatchUp, args[1:])
+		return runServerWorkload("catch-up", workload.RunCatchUp, args[1:])
 	case "subscriptions":
-		return runServer("subscriptions", workload.RunSubscriptions, args[1:])
+		return runServerWorkload("subscriptions", workload.RunSubscriptions, args[1:])
 	case "backups":
-		return runServer("backups", workload.RunServerBackups, args[1:])
+		return runServerWorkload("backups", workload.RunServerBackups, args[1:])
 	case "etl":
-		return runServer("etl", workload.RunETL, args[1:])
+		return runServerWorkload("etl", workload.RunETL, args[1:])
 	case "tls":
-		return runServer("tls", workload.RunTLS, args[1:])
+		return runServerWorkload("tls", workload.RunTLS, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
 	case "regress":
@@ -112,7 +112,7 @@ func runEngine(args []string) error {
 
 // runServerWorkload runs the subcommand name, which measures a server by calling measure. The
 // string that measure receives is the server's name in the results.
-func runServer(name string, measure func(*workload.Config, string, workload.Server) ([]workload.Result, error), args []string) error {
+func runServerWorkload(name string, measure func(*workload.Config, string, workload.Server) ([]workload.Result, error), args []string) error {
 	flags := flag.NewFlagSet("rookery-bench "+name, flag.ExitOnError)
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
 	defineServerFlags(flags, server, &subject)
@@ -154,7 +154,7 @@ func runRegress(args []string) error {
 	config := workload.Flags(flags)
 	bin := flags.String("bin", "", "the server program to judge")
 	base := flags.String("base", "", "the one to compare it with")
-	length := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
+	duration := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func runRegress(args []string) error {
 		return errors.New("give -bin and -base, the two programs to compare")
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
-	changes, err := workload.RunRegress(config, workload.Server{Bin: *bin}, workload.Server{Bin: *base}, *length)
+	changes, err := workload.RunRegress(config, workload.Server{Bin: *bin}, workload.Server{Bin: *base}, *duration)
 	if err != nil {
 		return err
 	}

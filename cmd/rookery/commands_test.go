@@ -72,7 +72,7 @@ func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	expect(1, "already at 9", "identity set", "n", "3")
 }
 
-func TestOperation_CancelsAndKills(t *testing.T) {
+func TestOperation_CancelsOperationAndKillsQuery(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
 	expect := program.ExpectAt(t, url)

@@ -132,7 +132,7 @@ func printJoinCommand(ctx context.Context, out io.Writer, n *launch.Node) error 
 	if sec == nil || !sec.CreatedAuthority() {
 		return nil
 	}
-	_, token, err := sec.NewJoinToken(ctx, security.JoinToken{Name: "first start"}, security.TokenLifetime)
+	_, token, err := sec.NewJoinToken(ctx, security.JoinToken{Name: "first start"}, security.JoinTokenLifetime)
 	if err == nil {
 		fmt.Fprintf(out, "\nTo add a node, run this on its machine within an hour:\n\n  %s\n\n", security.JoinCommand(n.URL, token))
 	}

@@ -20,13 +20,13 @@ func BenchmarkProfiles(b *testing.B) {
 			store, ctx := rookerytest.New(b), b.Context()
 			start := time.Now()
 			insertPayments(b, store, n, 10_000)
-			inserted := time.Since(start)
+			insertTime := time.Since(start)
 			start = time.Now()
 			buildIndex(b, store)
-			built := time.Since(start)
+			buildTime := time.Since(start)
 
 			random := rand.New(rand.NewPCG(9, 9))
-			var reading, updating time.Duration
+			var judgeTime, updateTime time.Duration
 			for b.Loop() {
 				next := fraud.Payment{Customer: fmt.Sprintf("customers/%d", random.IntN(5)), Amount: 10, Country: "DE", Home: "DE"}
 				start := time.Now()
@@ -35,7 +35,7 @@ func BenchmarkProfiles(b *testing.B) {
 					b.Fatal(err)
 				}
 				_ = fraud.Judge(p, next)
-				reading += time.Since(start)
+				judgeTime += time.Since(start)
 				start = time.Now()
 				s := store.Session()
 				if err := s.Store(ctx, &next, ""); err != nil {
@@ -44,16 +44,16 @@ func BenchmarkProfiles(b *testing.B) {
 				if err := s.SaveChanges(ctx); err != nil {
 					b.Fatal(err)
 				}
-				fresh := client.Query[fraud.Profile](ctx, store.Session(), "from index 'Customers/Profiles' limit 1", client.WaitForNonStale(time.Minute))
-				if _, err := client.All(fresh); err != nil {
+				nonStaleQuery := client.Query[fraud.Profile](ctx, store.Session(), "from index 'Customers/Profiles' limit 1", client.WaitForNonStale(time.Minute))
+				if _, err := client.All(nonStaleQuery); err != nil {
 					b.Fatal(err)
 				}
-				updating += time.Since(start)
+				updateTime += time.Since(start)
 			}
-			b.ReportMetric(float64(n)/inserted.Seconds(), "inserted/s")
-			b.ReportMetric(float64(n)/built.Seconds(), "indexed/s")
-			b.ReportMetric(float64(reading.Microseconds())/float64(b.N), "us/judgement")
-			b.ReportMetric(float64(updating.Microseconds())/float64(b.N), "us/payment")
+			b.ReportMetric(float64(n)/insertTime.Seconds(), "inserted/s")
+			b.ReportMetric(float64(n)/buildTime.Seconds(), "indexed/s")
+			b.ReportMetric(float64(judgeTime.Microseconds())/float64(b.N), "us/judgement")
+			b.ReportMetric(float64(updateTime.Microseconds())/float64(b.N), "us/payment")
 		})
 	}
 }

@@ -21,7 +21,7 @@ func Judge(p *Profile, next Payment) (reason string) {
 	if next.Country != next.Home && p.Abroad*5 < p.Count {
 		deviations = deviationsAbroad
 	}
-	if next.Amount <= p.Mean()+deviations*p.Spread() {
+	if next.Amount <= p.Mean()+deviations*p.StdDev() {
 		return ""
 	}
 	return fmt.Sprintf("%.2f in %s, and %s usually pays %.2f, of %d times %d abroad", next.Amount, next.Country,

@@ -53,12 +53,12 @@ func ProfileOf(ctx context.Context, store *client.Store, customer string) (p *Pr
 }
 
 // Build creates the index, and waits up to timeout until it has processed all payments.
-func Build(ctx context.Context, store *client.Store, atMost time.Duration) error {
+func Build(ctx context.Context, store *client.Store, timeout time.Duration) error {
 	if err := store.PutIndexes(ctx, Profiles); err != nil {
 		return err
 	}
 	_, err := client.All(client.Query[Profile](ctx, store.Session(), "from index 'Customers/Profiles' limit 1",
-		client.WaitForNonStale(atMost)))
+		client.WaitForNonStale(timeout)))
 	return err
 }
 
@@ -66,7 +66,7 @@ func Build(ctx context.Context, store *client.Store, atMost time.Duration) error
 func (p *Profile) Mean() float64 { return p.Total / float64(p.Count) }
 
 // StdDev returns the standard deviation of the amounts.
-func (p *Profile) Spread() float64 {
+func (p *Profile) StdDev() float64 {
 	mean := p.Mean()
 	return math.Sqrt(max(p.Squares/float64(p.Count)-mean*mean, 0))
 }

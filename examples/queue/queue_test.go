@@ -89,7 +89,7 @@ func runLocalAndClusterWide(t *testing.T, test func(*testing.T, client.SessionOp
 	}
 }
 
-func openAccounts(t *testing.T, q queue.Queue, n int) (ids []string) {
+func createQueueAndAccounts(t *testing.T, q queue.Queue, n int) (ids []string) {
 	t.Helper()
 	must(t, q.Create(t.Context()))
 	s := q.Store.SessionWith(q.Session)
@@ -126,7 +126,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		t.Helper()
 		node := rookerytest.Node(t)
 		q := queue.Queue{Store: rookerytest.Open(t, node, client.Config{}), Session: session}
-		accounts := openAccounts(t, q, 5)
+		accounts := createQueueAndAccounts(t, q, 5)
 
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -196,7 +196,7 @@ func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		q := queue.Queue{Store: rookerytest.New(t), Session: session}
-		id := openAccounts(t, q, 1)[0]
+		id := createQueueAndAccounts(t, q, 1)[0]
 		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 5}, time.Time{}))
 		var late *client.Batch[queue.Payment]
 		err := client.Consume(t.Context(), q.Store, queue.Name, client.WorkerOptions{}, func(_ context.Context, b *client.Batch[queue.Payment]) error {
@@ -222,14 +222,14 @@ func TestQueue_DelaysAPayment(t *testing.T) {
 	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		q := queue.Queue{Store: rookerytest.New(t), Session: session}
-		id := openAccounts(t, q, 1)[0]
+		id := createQueueAndAccounts(t, q, 1)[0]
 		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 10}, time.Now().Add(10*time.Second)))
 		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 1}, time.Time{}))
 		for _, step := range []struct {
-			work time.Duration
-			want int
+			runFor time.Duration
+			want   int
 		}{{9 * time.Second, 1}, {2 * time.Second, 11}} {
-			runWorker(t, q, step.work)
+			runWorker(t, q, step.runFor)
 			if got := loadAccount(t, q, id).Balance; got != step.want {
 				t.Errorf("the balance is %d, want %d", got, step.want)
 			}
@@ -254,12 +254,12 @@ func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := rookerytest.Node(t)
 		q := queue.Queue{Store: rookerytest.Open(t, node, client.Config{})}
-		id, want := openAccounts(t, q, 1)[0], []string{"payments/1", "payments/2", "payments/3"}
+		id, want := createQueueAndAccounts(t, q, 1)[0], []string{"payments/1", "payments/2", "payments/3"}
 		for _, payment := range want {
 			must(t, q.Send(t.Context(), &queue.Payment{ID: payment, Account: id}, time.Time{}))
 		}
-		network := &http.Client{Transport: &failOnceTransport{next: node.HTTPClient().Transport}}
-		runWorker(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
+		httpClient := &http.Client{Transport: &failOnceTransport{next: node.HTTPClient().Transport}}
+		runWorker(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: httpClient})}, 5*time.Second)
 		if got := loadAccount(t, q, id).Payments; !slices.Equal(got, want) {
 			t.Errorf("booked payments = %v, want %v", got, want)
 		}

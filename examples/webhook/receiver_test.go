@@ -28,7 +28,7 @@ func must(t *testing.T, err error) {
 
 // The server reads the secret named "hook" from the file of that name in Security.SecretsDirectory.
 // It needs Outgoing.AllowLoopback, because the receiver runs on the same machine.
-func TestReceiver_GetsAFailedDocumentAgain(t *testing.T) {
+func TestReceiver_GetsFailedDocumentAgainAndRejectsUnsignedRequest(t *testing.T) {
 	receivedIDs, calls := make(chan string, 2), atomic.Int64{}
 	receiver, err := webhook.Receiver(secret, func(id string, _ json.RawMessage) error {
 		if receivedIDs <- id; calls.Add(1) == 1 {

@@ -61,7 +61,7 @@ func determinismViolations(files []sourceFile) []string {
 			if !ok {
 				return true
 			}
-			if fix := suggestFix(f.pkg, names[pkg.Name], selector.Sel.Name); fix != "" {
+			if fix := fixIfForbidden(f.pkg, names[pkg.Name], selector.Sel.Name); fix != "" {
 				violations = append(violations, fmt.Sprintf("%s: %s.%s: %s", f.position(n.Pos()), pkg.Name, selector.Sel.Name, fix))
 			}
 			return true
@@ -100,14 +100,14 @@ func isForbiddenModule(imported string) bool {
 
 // fixIfForbidden checks a use of the identifier name from the package at importPath, in a file of
 // the package importer. It returns advice on what to use instead, or "" if the use is allowed.
-func suggestFix(from, pkg, name string) string {
+func fixIfForbidden(importer, importPath, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {
-	case pkg == "time" && isInPackageTree(from, []string{"internal/storage"}) && from != "internal/storage/table" && slices.Contains(timers, name):
+	case importPath == "time" && isInPackageTree(importer, []string{"internal/storage"}) && importer != "internal/storage/table" && slices.Contains(timers, name):
 		return ""
-	case pkg == "time" && slices.Contains(wallClockFuncs, name):
+	case importPath == "time" && slices.Contains(wallClockFuncs, name):
 		return "take the time from the clock in Options"
-	case pkg == "math/rand/v2" && !slices.Contains(seededRandNames, name):
+	case importPath == "math/rand/v2" && !slices.Contains(seededRandNames, name):
 		return "draw from a *rand.Rand that the caller seeded"
 	}
 	return ""

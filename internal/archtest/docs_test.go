@@ -21,12 +21,12 @@ var (
 	codeSpan     = regexp.MustCompile("`[^`\n]*`")
 	testFuncDecl = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 	// notInFragment matches the characters of a heading that its URL fragment omits.
-	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	notInFragment = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
 // headingFragment returns the URL fragment that links to a Markdown heading.
-func anchor(heading string) string {
-	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(strings.TrimSpace(heading)), ""), " ", "-")
+func headingFragment(heading string) string {
+	return strings.ReplaceAll(notInFragment.ReplaceAllString(strings.ToLower(strings.TrimSpace(heading)), ""), " ", "-")
 }
 
 // brokenReferences returns a message for each file, heading or test that the pages refer to but
@@ -35,10 +35,10 @@ func anchor(heading string) string {
 // pages maps the path of each page to its text, and tests is the set of all test names. The exists
 // function must report true for directories as well as files.
 func brokenReferences(pages map[string]string, exists func(name string) bool, tests map[string]bool) (problems []string) {
-	anchors := map[string]bool{}
+	headingLinks := map[string]bool{}
 	for name, text := range pages {
 		for _, heading := range pageHeading.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
-			anchors[name+"#"+anchor(heading[1])] = true
+			headingLinks[name+"#"+headingFragment(heading[1])] = true
 		}
 	}
 	for name, text := range pages {
@@ -52,7 +52,7 @@ func brokenReferences(pages map[string]string, exists func(name string) bool, te
 			if file == "" {
 				target = name
 			}
-			if !exists(target) || hasFragment && !anchors[target+"#"+fragment] {
+			if !exists(target) || hasFragment && !headingLinks[target+"#"+fragment] {
 				problems = append(problems, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
 			}
 		}

@@ -61,14 +61,14 @@ func upwardImports(files []sourceFile) []string {
 		if !strings.HasPrefix(f.pkg, "internal/") || f.pkg == "internal/archtest" {
 			continue
 		}
-		from := layerIndex(f.pkg)
-		if from < 0 {
+		importerLayer := layerIndex(f.pkg)
+		if importerLayer < 0 {
 			found[fmt.Sprintf("package %s is in no layer: move it into one of the directories %s", f.pkg, strings.Join(layerOrder, ", "))] = true
 			continue
 		}
 		for _, imported := range f.imports() {
 			to, inModule := moduleRelativeDir(imported)
-			if inModule && !f.isTest && layerIndex(to) < from {
+			if inModule && !f.isTest && layerIndex(to) < importerLayer {
 				found[fmt.Sprintf("%s imports %s, which is in a higher layer", f.name, to)] = true
 			}
 		}
@@ -135,9 +135,9 @@ func (d forbiddenDeps) violations(files []sourceFile) []string {
 
 // transitiveImports returns every package that importer imports, directly or transitively, each
 // with a shortest import chain that leads to it. The result also has importer itself.
-func transitiveImports(imports map[string][]string, from string) map[string][]string {
-	chains := map[string][]string{from: {from}}
-	for queue := []string{from}; len(queue) > 0; queue = queue[1:] {
+func transitiveImports(imports map[string][]string, importer string) map[string][]string {
+	chains := map[string][]string{importer: {importer}}
+	for queue := []string{importer}; len(queue) > 0; queue = queue[1:] {
 		for _, to := range imports[queue[0]] {
 			if _, known := chains[to]; !known {
 				chains[to] = append(slices.Clone(chains[queue[0]]), to)
@@ -150,13 +150,13 @@ func transitiveImports(imports map[string][]string, from string) map[string][]st
 
 // allows reports whether the package importer may import the package imported. If fromTestFile is
 // set, the import is in a test file, which may import more; see allowedInTests.
-func (r importRules) allows(from, to string, fromTestFile bool) bool {
-	if slices.Contains(alwaysAllowed, to) || from == to || fromTestFile && allowsTest(from, to) {
+func (r importRules) allows(importer, imported string, fromTestFile bool) bool {
+	if slices.Contains(alwaysAllowed, imported) || importer == imported || fromTestFile && allowedInTests(importer, imported) {
 		return true
 	}
-	for _, allowed := range r[from] {
+	for _, allowed := range r[importer] {
 		parent, wildcard := strings.CutSuffix(allowed, "/*")
-		if allowed == to || wildcard && strings.HasPrefix(to, parent+"/") {
+		if allowed == imported || wildcard && strings.HasPrefix(imported, parent+"/") {
 			return true
 		}
 	}
@@ -167,8 +167,8 @@ func (r importRules) allows(from, to string, fromTestFile bool) bool {
 // though layers.txt does not list it. Tests may import test helper packages (see isTestPackage),
 // internal/base/vfs with its simulated file systems, and the root package (a whole node). They may
 // also import the subpackages of their own package, so that one suite can run against all of them.
-func allowsTest(from, to string) bool {
-	return isTestPackage(to) || to == "." || isInPackageTree(to, []string{"internal/base/vfs", from})
+func allowedInTests(importer, imported string) bool {
+	return isTestPackage(imported) || imported == "." || isInPackageTree(imported, []string{"internal/base/vfs", importer})
 }
 
 // isTestPackage reports whether pkg contains only tests or is imported only by tests. It goes by

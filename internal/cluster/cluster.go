@@ -119,7 +119,7 @@ type Cluster struct {
 	refusals     refusalTracker
 	// snapshotTransferID numbers the snapshots that this node receives, so that a transfer can
 	// detect that a later one has replaced it. It is owned by the Raft loop.
-	incomingSnapshot int64
+	snapshotTransferID int64
 
 	randMu sync.Mutex
 	rand   *rand.Rand
@@ -191,7 +191,7 @@ func Open(o Options) (*Cluster, error) {
 		c.closeEndpoint()
 		return nil, closeOnError(env, fmt.Errorf("open cluster log: %w", err))
 	}
-	stored := c.refusals.current.Load()
+	storedRefusals := c.refusals.current.Load()
 	go func() {
 		defer close(c.done)
 		c.loopErr = c.run(ctx)
@@ -201,7 +201,7 @@ func Open(o Options) (*Cluster, error) {
 	}()
 	if c.endpoint != nil {
 		c.wg.Go(func() { c.reconcileMembers(ctx) })
-		c.wg.Go(func() { c.saveRefusals(ctx, stored) })
+		c.wg.Go(func() { c.saveRefusals(ctx, storedRefusals) })
 	}
 	return c, nil
 }
@@ -351,11 +351,11 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	}
 	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
-	if err := c.checkVersion(ctx, p.Command); err != nil {
+	if err := c.ensureVersionFor(ctx, p.Command); err != nil {
 		return Result{}, err
 	}
 	result, err := c.proposeWithRetry(ctx, p)
-	return result, explainNoMajority(ctx, err)
+	return result, explainEarlyCancel(ctx, err)
 }
 
 // proposeWithRetry calls proposeOnce until it succeeds, ctx ends, or a retry would be unsafe.
@@ -413,11 +413,11 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 	if err != nil || pp.sealer == nil {
 		return result, cmp.Or(err, result.Err)
 	}
-	opened := values.Result{Outcome: result.Outcome, Err: result.Err}
-	if err := pp.sealer.OpenResult(&opened, p.Command); err != nil {
+	decrypted := values.Result{Outcome: result.Outcome, Err: result.Err}
+	if err := pp.sealer.OpenResult(&decrypted, p.Command); err != nil {
 		return Result{}, fmt.Errorf("read the outcome of %s: %w", p.Command.Type(), err)
 	}
-	result.Outcome, result.Err = opened.Outcome, opened.Err
+	result.Outcome, result.Err = decrypted.Outcome, decrypted.Err
 	return result, result.Err
 }
 

@@ -10,8 +10,8 @@ func (c *Cluster) UnreachableNodes() map[string]error {
 	}
 	st, unreachable := c.State(), map[string]error{}
 	for _, p := range c.endpoint.Peers() {
-		if n, ok := st.NodeByID(p.RaftID); ok && p.Unreached != nil {
-			unreachable[n.Tag] = p.Unreached
+		if n, ok := st.NodeByID(p.RaftID); ok && p.AnyLaneErr != nil {
+			unreachable[n.Tag] = p.AnyLaneErr
 		}
 	}
 	return unreachable
@@ -20,9 +20,9 @@ func (c *Cluster) UnreachableNodes() map[string]error {
 // RefusedConnections returns the recent incoming connections that this node has refused, oldest
 // first. It omits each one whose Number is lastNumber or lower. For the opposite case, in which
 // other nodes refuse this one, see Excluded.
-func (c *Cluster) Refusals(after uint64) []transport.Refusal {
+func (c *Cluster) RefusedConnections(lastNumber uint64) []transport.Refusal {
 	if c.endpoint == nil {
 		return nil
 	}
-	return c.endpoint.Refusals(after)
+	return c.endpoint.Refusals(lastNumber)
 }

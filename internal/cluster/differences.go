@@ -11,21 +11,21 @@ import (
 
 // SettingDifference describes a setting whose value on one node differs from its most common value
 // in the cluster.
-type Difference struct {
+type SettingDifference struct {
 	Key string
 	// Node is the tag of the node that deviates, and Value is the setting's value there.
 	Node, Value           string
 	OtherNode, OtherValue string // the first node with the most common value
 }
 
-func (d Difference) String() string {
+func (d SettingDifference) String() string {
 	return fmt.Sprintf("%s is %.40s on node %s and %.40s on node %s", d.Key, d.Value, d.Node, d.OtherValue, d.OtherNode)
 }
 
 // SettingDifferences compares Options.Settings with the settings that the other nodes reported in
 // their last handshake. The result is sorted by key and tag. A node whose build does not report a
 // setting is ignored for that setting.
-func (c *Cluster) Differences() (list []Difference) {
+func (c *Cluster) SettingDifferences() (list []SettingDifference) {
 	type nodeSettings struct {
 		tag      string
 		settings map[string]string
@@ -56,7 +56,7 @@ func (c *Cluster) Differences() (list []Difference) {
 		common := slices.MaxFunc(nodes, func(a, b nodeSettings) int { return counts[a.settings[key]] - counts[b.settings[key]] })
 		for _, n := range nodes {
 			if value, ok := n.settings[key]; ok && value != common.settings[key] {
-				list = append(list, Difference{
+				list = append(list, SettingDifference{
 					Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key],
 				})
 			}

@@ -87,11 +87,11 @@ func (c LeaderChange) String() string {
 
 // LeaderChanges returns the leader changes whose Seq is greater than lastSeq, oldest first. The
 // node keeps the last 64 changes since it started. A single-node cluster records none.
-func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
+func (c *Cluster) LeaderChanges(lastSeq uint64) []LeaderChange {
 	t := &c.elections
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	first, _ := slices.BinarySearchFunc(t.changes, after+1, func(c LeaderChange, seq uint64) int { return cmp.Compare(c.Seq, seq) })
+	first, _ := slices.BinarySearchFunc(t.changes, lastSeq+1, func(c LeaderChange, seq uint64) int { return cmp.Compare(c.Seq, seq) })
 	return slices.Clone(t.changes[first:])
 }
 

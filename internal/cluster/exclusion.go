@@ -60,17 +60,17 @@ func (c *Cluster) Excluded() error {
 // longer count. A notice of removal counts from any node, other refusals with proof count from any
 // node that is still in the cluster, and refusals without proof (RefusedOther) count only from a
 // majority of the voters, which have the role state.Member.
-func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64) (raftstore.Refusal, bool) {
-	if refusals.RaftID != self || refusals.Recoveries != len(st.Recoveries) {
+func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID uint64) (raftstore.Refusal, bool) {
+	if refusals.RaftID != ownRaftID || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
 	}
 	refusingVoters := 0
 	for _, r := range refusals.Peers {
-		peer, isMember := st.NodeByID(r.RaftID)
+		peer, isInCluster := st.NodeByID(r.RaftID)
 		switch {
 		case r.Cause == raftstore.RefusedRemoved:
 			return r, true
-		case !isMember:
+		case !isInCluster:
 		case r.Cause != raftstore.RefusedOther:
 			return r, true
 		case peer.Role == state.Member:
@@ -189,7 +189,7 @@ func (c *Cluster) recordRemoval(req joinRequest) {
 		return
 	}
 	st := c.State()
-	if req.ClusterID == st.ClusterID && state.CompareRecoveries(st.Recoveries, req.Recoveries) == state.Same {
+	if req.ClusterID == st.ClusterID && state.CompareRecoveries(st.Recoveries, req.Recoveries) == state.RecoveriesEqual {
 		c.recordHandshake(req.RaftID, 0, removedRefusal(c.Tag()))
 	}
 }

@@ -27,7 +27,7 @@ func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
 // The caller must first read the index of the last transaction that the replica has applied, then
 // call HasTransactionHold, and confirm only that index. A hold that is taken after the call needs
 // only transactions that the replica applies later, so the confirmation cannot remove any of them.
-func (c *Cluster) HoldsTransactions(databaseID string) bool {
+func (c *Cluster) HasTransactionHold(databaseID string) bool {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
 	return c.holds.counts[databaseID] > 0

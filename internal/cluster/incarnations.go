@@ -144,13 +144,13 @@ func copyRefusal(from transport.Identity) *transport.RefusedError {
 // descendsFrom reports whether the incarnations that peer lists include lastSeen, at the position
 // that the two sequence numbers imply. If the list is full and lastSeen is too old to be in it, the
 // peer is trusted.
-func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
-	if from.Starts < seen.Starts {
+func descendsFrom(peer transport.Identity, lastSeen raftstore.Incarnation) bool {
+	if peer.Starts < lastSeen.Starts {
 		return false
 	}
-	startsSince := from.Starts - seen.Starts
-	return startsSince >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax ||
-		startsSince < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(startsSince)] == seen.Number
+	startsSince := peer.Starts - lastSeen.Starts
+	return startsSince >= uint64(len(peer.Runs)) && len(peer.Runs) >= incarnationsMax ||
+		startsSince < uint64(len(peer.Runs)) && peer.Runs[len(peer.Runs)-1-int(startsSince)] == lastSeen.Number
 }
 
 // stopIfCopy fails the Raft loop if another node refuses this one as a copy. It ignores errors

@@ -163,7 +163,7 @@ func TestOpen_TruncatedLogIsTreatedAsCopy(t *testing.T) {
 func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		first := tc.nodes[0]
-		n := tc.addNode("newcomer", memfs.New())
+		n := tc.newNode("newcomer", memfs.New())
 		tc.start(n)
 		join := cluster.MemberChange{Add: &cluster.NewNode{Address: n.address, Tag: "D"}}
 		for _, change := range []cluster.MemberChange{join, {Remove: "D"}, join} {

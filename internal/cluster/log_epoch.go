@@ -78,9 +78,9 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 
 // openValueStore opens the value store, or reloads it at the start of a later epoch. snapshotIndex
 // is the index of the State from which the epoch starts.
-func (c *Cluster) openValueStore(index uint64) (err error) {
+func (c *Cluster) openValueStore(snapshotIndex uint64) (err error) {
 	if c.valueStore != nil {
-		return c.valueStore.Reload(index)
+		return c.valueStore.Reload(snapshotIndex)
 	}
 	if c.valueStore, err = values.Open(c.env); err == nil {
 		c.valueReader = c.valueStore.Reader(c.encryption)
@@ -181,7 +181,7 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 	}
 	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
-	return explainNoMajority(ctx, c.awaitReadIndex(ctx))
+	return explainEarlyCancel(ctx, c.awaitReadIndex(ctx))
 }
 
 // awaitReadIndex obtains the commit index from the leader with a ReadIndex request, and waits until

@@ -146,9 +146,9 @@ func (m *stateMachine) deliver(applied ticketResult) {
 // failSuperseded fails the pending proposals that were accepted in a term lower than appliedTerm,
 // the term of the last applied entry. Terms never decrease along the log, so these proposals can
 // never be committed.
-func (m *stateMachine) failSuperseded(term uint64) {
+func (m *stateMachine) failSuperseded(appliedTerm uint64) {
 	m.pending = slices.DeleteFunc(m.pending, func(p *pendingProposal) bool {
-		if p.term >= term {
+		if p.term >= appliedTerm {
 			return false
 		}
 		p.result <- Result{Err: &raft.NoLeaderError{Superseded: true}}
@@ -253,9 +253,9 @@ func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
 
 // markDropped schedules the values of the named database for removal, if the database exists in
 // oldState but not in newState.
-func (b *applyBatch) markDropped(index uint64, before, next *state.State, name string) error {
-	id, existed := before.DatabaseID(name)
-	if _, exists := next.DatabaseID(name); !existed || exists {
+func (b *applyBatch) markDropped(index uint64, oldState, newState *state.State, name string) error {
+	id, existed := oldState.DatabaseID(name)
+	if _, exists := newState.DatabaseID(name); !existed || exists {
 		return nil
 	}
 	if err := b.ensureWriter(); err != nil {

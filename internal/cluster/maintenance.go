@@ -19,9 +19,9 @@ func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string)
 			return
 		}
 		var best raft.Progress
-		for _, m := range c.log.Followers() {
-			if n, ok := c.State().NodeByID(m.RaftID); ok && m.IsVoter && m.Match >= best.Match && eligible(n.Tag) {
-				best = m
+		for _, follower := range c.log.Followers() {
+			if n, ok := c.State().NodeByID(follower.RaftID); ok && follower.IsVoter && follower.Match >= best.Match && eligible(n.Tag) {
+				best = follower
 			}
 		}
 		if best.RaftID != 0 {

@@ -55,7 +55,7 @@ func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, sto
 //
 // The Cause of the result shows the caller whether the request may still take effect: it is an
 // *UncertainError if err was one, and a *raft.NoLeaderError if the request had no effect.
-func explainNoMajority(ctx context.Context, err error) error {
+func explainEarlyCancel(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}

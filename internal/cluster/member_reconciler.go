@@ -95,7 +95,7 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 			follower.Match > 0 && c.State().Voters() < votersMax:
 			promotion := Proposal{Command: state.ChangeRole{Tag: node.Tag, Role: state.Member}}
 			err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
-				_, err := c.proposeChange(ctx, promotion, raft.AddVoter, follower.RaftID)
+				_, err := c.proposeUncheckedConfChange(ctx, promotion, raft.AddVoter, follower.RaftID)
 				return err
 			})
 			if err != nil {
@@ -131,7 +131,7 @@ func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, c
 	}
 	c.options.Logger.Warn("added node refuses to join, removing it", "node", n.Tag, "err", cause)
 	err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
-		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: n.Tag}}, raft.Remove, n.ID())
+		_, err := c.proposeUncheckedConfChange(ctx, Proposal{Command: state.RemoveNode{Tag: n.Tag}}, raft.Remove, n.ID())
 		return err
 	})
 	if err != nil {

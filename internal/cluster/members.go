@@ -216,7 +216,7 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 
 // proposeUncheckedConfChange is proposeConfChange without a quorum check. id is the Raft ID of the
 // node to change.
-func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.ChangeType, id uint64) (Result, error) {
+func (c *Cluster) proposeUncheckedConfChange(ctx context.Context, p Proposal, kind raft.ChangeType, id uint64) (Result, error) {
 	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
 }
 
@@ -298,7 +298,7 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	proposal.Command = state.AddNode{
 		Tag: newNode.Tag, URL: cmp.Or(newNode.URL, peer.URL), Address: newNode.Address, Instance: peer.Instance, RaftID: raftID, Watcher: newNode.Watcher,
 	}
-	result, err := c.proposeChange(ctx, proposal, raft.AddLearner, raftID)
+	result, err := c.proposeUncheckedConfChange(ctx, proposal, raft.AddLearner, raftID)
 	if exists, ok := errors.AsType[*state.NodeExistsError](err); ok && exists.Same {
 		return c.adoptAgain(ctx, exists.Tag, cmp.Or(newNode.URL, peer.URL), newNode.Address)
 	}
@@ -309,7 +309,7 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	// Check again: the cluster version may have been raised just before AddNode was committed. The
 	// node is not adopted yet, so it can simply be removed.
 	if refused := c.checkJoiningNodeVersion(peer, newNode.Address); refused != nil {
-		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, raftID)
+		_, err := c.proposeUncheckedConfChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, raftID)
 		return MemberResult{}, errors.Join(refused, err)
 	}
 	node, _ := c.State().Node(tag)
@@ -430,7 +430,7 @@ func (c *Cluster) handleJoin(ctx context.Context, request []byte) (any, error) {
 func (c *Cluster) join(req joinRequest) (bool, error) {
 	st, identity := c.machine.state, *c.identity.Load()
 	sameCluster, order := st.ClusterID == req.ClusterID, state.CompareRecoveries(st.Recoveries, req.Recoveries)
-	isMember := sameCluster && order == state.Same
+	isMember := sameCluster && order == state.RecoveriesEqual
 	switch {
 	case req.Removed:
 		if isMember && identity.RaftID == req.RaftID {
@@ -444,7 +444,7 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 		// This node was added before, and was removed again before it received any of the log.
 	case isMember:
 		return true, nil
-	case sameCluster && order == state.Behind:
+	case sameCluster && order == state.RecoveriesBehind:
 		// This node was left out of a recovery. It may rejoin, and its databases are moved aside.
 	case sameCluster:
 		return false, &JoinError{

@@ -36,7 +36,7 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 		members := slices.Clone(tc.nodes)
 		var joins sync.WaitGroup
 		for i, address := range []string{"p", "q", "r", "s", "t", "u"} {
-			n := tc.addNode(address, memfs.New())
+			n := tc.newNode(address, memfs.New())
 			tc.start(n)
 			joins.Go(func() {
 				if err := tc.changeMembers(members[i%3], cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
@@ -160,7 +160,7 @@ func TestChangeMembers_RingOfJoinsFormsOneCluster(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			tc := &testCluster{t: t}
 			for _, address := range []string{"a", "b", "c"}[:2+seed%2] {
-				tc.start(tc.addNode(address, memfs.New()))
+				tc.start(tc.newNode(address, memfs.New()))
 			}
 			defer func() {
 				for _, n := range tc.nodes {
@@ -214,7 +214,7 @@ func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
-		n := tc.addNode("p", memfs.New())
+		n := tc.newNode("p", memfs.New())
 		tc.start(n)
 		leader := tc.waitForLeader(tc.nodes[:3]...)
 		if err := tc.changeMembers(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {

@@ -59,7 +59,7 @@ func runThreeNodes(t *testing.T, test func(tc *testCluster)) {
 				for _, n := range members {
 					disk := memfs.New()
 					clustertest.Bootstrap(t, disk, "System", n.Tag, members...)
-					tc.start(tc.addNode(n.Address, disk))
+					tc.start(tc.newNode(n.Address, disk))
 				}
 				defer func() {
 					for _, n := range tc.nodes {
@@ -75,7 +75,7 @@ func runThreeNodes(t *testing.T, test func(tc *testCluster)) {
 
 // newNode creates a node and appends it to tc.nodes. It neither starts the node nor adds it to the
 // membership of a cluster.
-func (tc *testCluster) addNode(address string, disk *memfs.FS) *node {
+func (tc *testCluster) newNode(address string, disk *memfs.FS) *node {
 	n := &node{address: address, disk: disk}
 	tc.nodes = append(tc.nodes, n)
 	return n
@@ -314,7 +314,7 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tc := &testCluster{t: t}
 				for _, address := range []string{"a", "b", "c", "d", "e", "f"} {
-					tc.start(tc.addNode(address, memfs.New()))
+					tc.start(tc.newNode(address, memfs.New()))
 				}
 				defer func() {
 					for _, n := range tc.nodes {

@@ -141,14 +141,14 @@ func (c *Cluster) nodeAddresses(id uint64) []string {
 func (c *Cluster) admit(from transport.Identity) error {
 	st := c.State()
 	switch state.CompareRecoveries(from.Recoveries, st.Recoveries) {
-	case state.Same:
-	case state.Behind:
+	case state.RecoveriesEqual:
+	case state.RecoveriesBehind:
 		return &transport.RefusedError{
 			Reason: fmt.Sprintf("the cluster lost its majority and was recovered without node %s", from.Tag), Behind: true,
 			Remedy: "restart that node with --join and the URL of a node that went on. It gets the databases " +
 				"from there, and keeps its own files in the directory Former",
 		}
-	case state.Ahead:
+	case state.RecoveriesAhead:
 		return &transport.RefusedError{
 			Reason: fmt.Sprintf("the cluster lost its majority and was recovered on node %s, without node %s", from.Tag, c.Tag()),
 			Remedy: fmt.Sprintf("restart node %s with --join and the URL of node %s", c.Tag(), from.Tag),

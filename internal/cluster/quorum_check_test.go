@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-func changeRole(n *node, role state.Role) cluster.MemberChange {
+func newRoleChange(n *node, role state.Role) cluster.MemberChange {
 	return cluster.MemberChange{Role: &state.ChangeRole{Tag: n.Tag(), Role: role}}
 }
 
@@ -43,17 +43,17 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 		sleepVirtual(time.Millisecond) // the last messages of down arrive, and its connections still look healthy
 		majorityLostText := "needs 2 of 2 voting nodes (not responding: " + down.Tag() + ")"
 		for _, n := range []*node{follower, leader} {
-			wantRefused(changeRole(n, state.Watcher), majorityLostText)
+			wantRefused(newRoleChange(n, state.Watcher), majorityLostText)
 			wantRefused(cluster.MemberChange{Remove: n.Tag()}, majorityLostText)
 			wantRefused(cluster.MemberChange{CheckRemoval: n.Tag()}, majorityLostText)
 		}
 		wantAllowed(cluster.MemberChange{CheckRemoval: down.Tag()})
-		wantAllowed(changeRole(down, state.Watcher))
-		wantRefused(changeRole(down, state.Member), "it does not respond")
-		wantAllowed(changeRole(follower, state.Watcher))
-		wantRefused(changeRole(down, state.Member), majorityLostText)
+		wantAllowed(newRoleChange(down, state.Watcher))
+		wantRefused(newRoleChange(down, state.Member), "it does not respond")
+		wantAllowed(newRoleChange(follower, state.Watcher))
+		wantRefused(newRoleChange(down, state.Member), majorityLostText)
 
-		forced := changeRole(down, state.Member)
+		forced := newRoleChange(down, state.Member)
 		forced.Force = true
 		if err := tc.changeMembers(leader, forced); err != nil || leader.State().Voters() != 2 {
 			t.Errorf("forced promotion: got %v and %d voters, want 2", err, leader.State().Voters())
@@ -68,7 +68,7 @@ func TestChangeMembers_ChecksConcurrentChangesSerially(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t
 		for _, address := range []string{"d", "e"} {
-			tc.start(tc.addNode(address, memfs.New()))
+			tc.start(tc.newNode(address, memfs.New()))
 			if err := tc.changeMembers(tc.nodes[0], cluster.MemberChange{Add: &cluster.NewNode{Address: address}}); err != nil {
 				t.Fatal(err)
 			}
@@ -81,7 +81,7 @@ func TestChangeMembers_ChecksConcurrentChangesSerially(t *testing.T) {
 		var changes sync.WaitGroup
 		for _, n := range others[1:] {
 			changes.Go(func() {
-				if err := tc.changeMembers(leader, changeRole(n, state.Watcher)); err != nil && !cluster.IsUnsafeChange(err) {
+				if err := tc.changeMembers(leader, newRoleChange(n, state.Watcher)); err != nil && !cluster.IsUnsafeChange(err) {
 					t.Error(err)
 				}
 			})

@@ -17,18 +17,18 @@ import (
 
 // RecoveryPlan describes what a node keeps and loses when it continues as the only node, after its
 // cluster has lost the majority.
-type Recovery struct {
+type RecoveryPlan struct {
 	Node state.Node
 	// Term and Index identify the last entry in the node's log. Of several surviving nodes, the one
 	// with the highest term, and then the highest index, is the most up to date.
 	Term, Index uint64
 	// number of entries at the end of the log that are not known to be committed; they are kept
-	Unconfirmed uint64
-	Lost        []state.Node // the other nodes
-	Gone        []string     // databases without a replica on this node
+	UnconfirmedEntries uint64
+	LostNodes          []state.Node // the other nodes
+	LostDatabases      []string     // databases without a replica on this node
 	// databases that may be incomplete: they also had replicas on lost nodes, and lack any
 	// documents that only those replicas had
-	Shared []string
+	IncompleteDatabases []string
 }
 
 // Recover makes the node whose log is in options.Dir the only node of its cluster, in one
@@ -37,7 +37,7 @@ type Recovery struct {
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
-func Recover(options Options, commit bool) (Recovery, error) {
+func Recover(options Options, commit bool) (RecoveryPlan, error) {
 	env, err := storage.Open(storage.Options{
 		FS:                    options.FS,
 		Dir:                   options.Dir,
@@ -48,7 +48,7 @@ func Recover(options Options, commit bool) (Recovery, error) {
 		DeleteReserveBytesMax: reservedBytesMax,
 	})
 	if err != nil {
-		return Recovery{}, fmt.Errorf("open cluster log: %w", err)
+		return RecoveryPlan{}, fmt.Errorf("open cluster log: %w", err)
 	}
 	r := recoverer{env: env, at: options.Now().UTC(), batch: &applyBatch{}}
 	err = r.open(options, commit)
@@ -72,7 +72,7 @@ type recoverer struct {
 	id         string // GUID of this recovery
 	at         time.Time
 	batch      *applyBatch // applies the whole log; in a dry run it computes only the State
-	plan       Recovery
+	plan       RecoveryPlan
 }
 
 // open opens the log and the value store, and starts r.batch at the State of the latest snapshot.
@@ -140,7 +140,7 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 		return err
 	}
 	r.plan = newRecoveryPlan(before, next, node)
-	r.plan.Term, r.plan.Index, r.plan.Unconfirmed = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.Applied()))
+	r.plan.Term, r.plan.Index, r.plan.UnconfirmedEntries = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.Applied()))
 	if !commit {
 		return nil
 	}
@@ -167,19 +167,19 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 }
 
 // newRecoveryPlan describes what node loses in a recovery from the State before to the State next.
-func newRecoveryPlan(before, next *state.State, node state.Node) Recovery {
-	plan := Recovery{Node: node}
+func newRecoveryPlan(before, next *state.State, node state.Node) RecoveryPlan {
+	plan := RecoveryPlan{Node: node}
 	for _, n := range before.Nodes {
 		if n.Tag != node.Tag {
-			plan.Lost = append(plan.Lost, n)
+			plan.LostNodes = append(plan.LostNodes, n)
 		}
 	}
 	for d := range before.Databases() {
 		switch _, ok := next.Database(d.Name); {
 		case !ok:
-			plan.Gone = append(plan.Gone, d.Name)
+			plan.LostDatabases = append(plan.LostDatabases, d.Name)
 		case len(d.Topology.Nodes()) > 1:
-			plan.Shared = append(plan.Shared, d.Name)
+			plan.IncompleteDatabases = append(plan.IncompleteDatabases, d.Name)
 		}
 	}
 	return plan

@@ -58,8 +58,8 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 ||
-			cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
+		if plan.Node.Tag != tag || len(plan.LostNodes) != 2 || plan.UnconfirmedEntries < 2 ||
+			cmp.Diff(plan.LostDatabases, []string{"elsewhere"}) != "" || cmp.Diff(plan.IncompleteDatabases, []string{"db"}) != "" {
 			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, elsewhere lost and db incomplete", plan)
 		}
 		executed, err := cluster.Recover(testOptions(survivor.disk), true)
@@ -149,18 +149,18 @@ func TestRecover_IsAtomic(t *testing.T) {
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {
-		behind := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
-		tc.stop(behind)
-		ahead := tc.waitForLeader(tc.nodesExcept(behind)...)
+		survivor := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
+		tc.stop(survivor)
+		lostLeader := tc.waitForLeader(tc.nodesExcept(survivor)...)
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
-			tc.mustPropose(ahead, state.CreateDatabase{Name: name})
+			tc.mustPropose(lostLeader, state.CreateDatabase{Name: name})
 		}
-		committed := ahead.State().Index
-		if _, err := cluster.Recover(testOptions(behind.disk), true); err != nil {
+		committed := lostLeader.State().Index
+		if _, err := cluster.Recover(testOptions(survivor.disk), true); err != nil {
 			tc.t.Fatal(err)
 		}
-		tc.start(behind)
-		if got := behind.State().Index; got <= committed {
+		tc.start(survivor)
+		if got := survivor.State().Index; got <= committed {
 			tc.t.Errorf("the log continues at %d, but the lost nodes have committed %d", got, committed)
 		}
 	})

@@ -23,7 +23,7 @@ import (
 
 // withEncryptionKey returns o with one encryption key for all databases, which consists of the byte
 // n repeated.
-func withKey(t failer, o cluster.Options, n byte) cluster.Options {
+func withEncryptionKey(t failer, o cluster.Options, n byte) cluster.Options {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{n})
 	sealed, err := secret.Seal((*[secret.KeyBytes]byte)(bytes.Repeat([]byte{n}, secret.KeyBytes)), random, secret.Options{})
@@ -36,7 +36,7 @@ func withKey(t failer, o cluster.Options, n byte) cluster.Options {
 
 func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	t.Helper()
-	c := mustOpen(t, withKey(t, testOptions(fs), 1))
+	c := mustOpen(t, withEncryptionKey(t, testOptions(fs), 1))
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	return c
 }
@@ -98,13 +98,13 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantNotOnDisk(t, disk, marker)
-		c = mustOpen(t, withKey(t, testOptions(disk), 1))
+		c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 1))
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	c = mustOpen(t, withKey(t, testOptions(disk), 2)) // the wrong key
+	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
 			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
@@ -280,7 +280,7 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 
 // If the source of randomness fails, the command is not sealed and does not enter the log.
 func TestSealed_FailsWithoutRandomness(t *testing.T) {
-	o := withKey(t, testOptions(memfs.New()), 1)
+	o := withEncryptionKey(t, testOptions(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")
 	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})

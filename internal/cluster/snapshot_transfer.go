@@ -79,8 +79,8 @@ func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error {
 	var transferID int64
 	err := c.runOnLoopErr(ctx, func() error {
-		c.incomingSnapshot++
-		transferID = c.incomingSnapshot
+		c.snapshotTransferID++
+		transferID = c.snapshotTransferID
 		return c.machine.valueStore.DropStaged()
 	})
 	for err == nil {
@@ -90,7 +90,7 @@ func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error 
 		}
 		err = c.runOnLoopErr(ctx, func() error {
 			switch {
-			case c.incomingSnapshot != transferID:
+			case c.snapshotTransferID != transferID:
 				return errors.New("another one has begun")
 			case kind == chunkKind:
 				return c.machine.valueStore.StageChunk(body)

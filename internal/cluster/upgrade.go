@@ -51,11 +51,13 @@ func (c *Cluster) Upgrade() Upgrade {
 
 // CheckUpgrade is like Upgrade, but contacts each node for its current build. It takes at most two
 // seconds.
-func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.fetchBuilds(ctx, c.State()) }
+func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade {
+	return c.fetchUpgradeState(ctx, c.State())
+}
 
 // fetchUpgradeState requests the build of each node in st concurrently, and evaluates the
 // responses. A node that does not respond within pingTimeout counts as not reached.
-func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
+func (c *Cluster) fetchUpgradeState(ctx context.Context, st *state.State) Upgrade {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
 	self := c.localIdentity()
@@ -90,12 +92,12 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 		return Upgrade{}, err
 	}
 	st := c.State()
-	upgrade := c.fetchBuilds(ctx, st)
+	upgrade := c.fetchUpgradeState(ctx, st)
 	switch {
 	case upgrade.ClusterVersion >= upgrade.NewestVersion:
 		return upgrade, nil
 	case upgrade.commonVersion <= upgrade.ClusterVersion:
-		return upgrade, &state.UpgradeError{Reason: joinObstacles(upgrade.Nodes)}
+		return upgrade, &state.UpgradeError{Reason: obstaclesText(upgrade.Nodes)}
 	}
 	raise := state.RaiseVersion{To: upgrade.commonVersion}
 	for _, n := range st.Nodes {
@@ -133,7 +135,7 @@ func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 			version, upgrade.commonVersion)
 	default:
 		upgrade.State, upgrade.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s",
-			version, upgrade.NewestVersion, joinObstacles(upgrade.Nodes))
+			version, upgrade.NewestVersion, obstaclesText(upgrade.Nodes))
 	}
 	return upgrade
 }
@@ -153,7 +155,7 @@ func (b NodeBuild) describeObstacle(version int) string {
 }
 
 // obstaclesText returns the Obstacle sentences of all nodes as one text.
-func joinObstacles(builds []NodeBuild) string {
+func obstaclesText(builds []NodeBuild) string {
 	var list []string
 	for _, b := range builds {
 		if b.Obstacle != "" {

@@ -32,7 +32,7 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 // the database with the given ID. It returns a later index if that entry is no longer known, as
 // after this node has installed a snapshot. A view that is opened now may not include the entry
 // yet.
-func (c *Cluster) ValuesChanged(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
+func (c *Cluster) LastValueChangeIndex(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
 
 // PendingTransactions calls read with the cluster-wide transactions of d whose index is greater
 // than after, in index order. It sees the entries that this node has applied. The sequence stops at

@@ -32,10 +32,10 @@ type valueModel struct {
 }
 
 type modelValue struct {
-	key     string
-	index   uint64
-	object  string
-	expires time.Time
+	key       string
+	index     uint64
+	valueJSON string
+	expires   time.Time
 }
 
 type modelIdentity struct {
@@ -52,7 +52,7 @@ func (m *valueModel) contents() string {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(m.values)) {
 		v := m.values[key]
-		fmt.Fprintf(&b, "%s %d %s\n", v.key, v.index, v.object)
+		fmt.Fprintf(&b, "%s %d %s\n", v.key, v.index, v.valueJSON)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.identities)) {
 		fmt.Fprintf(&b, "%s %d\n", m.identities[name].name, m.identities[name].last)
@@ -73,7 +73,7 @@ func (m *valueModel) apply(cmd state.Command, index uint64, at time.Time) string
 		if m.encrypted {
 			current.key = ""
 		}
-		m.values[key] = modelValue{key: cmp.Or(current.key, c.Key), index: index, object: string(c.Value), expires: c.Expires}
+		m.values[key] = modelValue{key: cmp.Or(current.key, c.Key), index: index, valueJSON: string(c.Value), expires: c.Expires}
 		return fmt.Sprint(true, index)
 	case values.DeleteCompareExchange:
 		key := strings.ToLower(c.Key)
@@ -161,7 +161,7 @@ func TestValues_MatchMaps(t *testing.T) {
 		var hours atomic.Int64 // atomic, because the storage environment's goroutines read it too
 		clock := func() time.Time { return noon.Add(time.Duration(hours.Load()) * time.Hour) }
 		reopen := func() *cluster.Cluster {
-			o := withKey(t, testOptions(fs), 1)
+			o := withEncryptionKey(t, testOptions(fs), 1)
 			o.SnapshotEvery, o.Now = 4, clock
 			c, err := cluster.Open(o)
 			if err != nil {

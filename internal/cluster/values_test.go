@@ -211,7 +211,7 @@ func TestIdentities_RejectOverflow(t *testing.T) {
 
 // Each command returns the latest value of each identity that it names. A seed only raises an
 // identity, unless it is forced. Names are case-insensitive.
-func TestIdentities_GiveEachNumberOnce(t *testing.T) {
+func TestIdentities_AdvanceAndCanBeSeeded(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantNumbers := func(cmd state.Command, want ...int64) {
 		t.Helper()

@@ -17,7 +17,7 @@ import (
 //
 // For a command that starts replication, a single-node cluster also moves to
 // state.DurabilityVersion if its settings allow that. The command does not require that version.
-func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
+func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
 	if state.StartsReplication(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return err

@@ -49,7 +49,7 @@ func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first databas
 		<-ran
 	}
 	return func(err error) []error {
-		gate.Open <- err
+		gate.Release <- err
 		wg.Wait()
 		return errs
 	}
@@ -142,7 +142,7 @@ func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 	ran := make(chan struct{}, 1)
 	wg.Go(func() { second = db.Do(context.Background(), &signalingCommand{Command: newPut("b", `{}`), ran: ran}) })
 	<-ran
-	wg.Go(func() { third = db.Do(context.Background(), &failBaseCommand{newPut("b2", `{}`), gate.Open}) })
+	wg.Go(func() { third = db.Do(context.Background(), &failBaseCommand{newPut("b2", `{}`), gate.Release}) })
 	wg.Wait()
 	for i, err := range []error{first, second, third} {
 		if _, ok := errors.AsType[*storage.DiskFullError](err); !ok {
@@ -162,14 +162,14 @@ type failBaseCommand struct {
 	database.Command
 	// gateOpen releases the blocked file operation of the base commit, with the error that is sent
 	// on it.
-	open chan<- error
+	gateOpen chan<- error
 }
 
 func (w *failBaseCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if tx.Base() == nil {
 		return errors.New("test setup failed: the transaction has no base commit")
 	}
-	w.open <- vfs.ErrNoSpace
+	w.gateOpen <- vfs.ErrNoSpace
 	_ = tx.Base().Wait()
 	if err := w.Command.Run(tx, store); err != nil {
 		return err

@@ -129,7 +129,7 @@ func (m *attachmentMachine) deleteDocument(t *rapid.T) {
 	}
 }
 
-func (m *attachmentMachine) put(t *rapid.T) {
+func (m *attachmentMachine) putAttachment(t *rapid.T) {
 	id, name, content := drawDocumentID(t), drawName(t), drawContent(t)
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
@@ -163,7 +163,7 @@ type failingReader struct{ err error }
 
 func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
-func (m *attachmentMachine) delete(t *rapid.T) {
+func (m *attachmentMachine) deleteAttachment(t *rapid.T) {
 	id, name := drawDocumentID(t), drawName(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.DeleteAttachment{DocumentID: id, Name: name}))
 	modelDoc := m.model[id]
@@ -313,8 +313,8 @@ func TestAttachments_MatchModel(t *testing.T) {
 		m := newAttachmentMachine(t)
 		defer func() { mustRapid(t, m.db.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "putAttachment 2": m.put, "putAttachment 3": m.put, "abort": m.abortUpload,
-			"delete": m.delete, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.check,
+			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.putAttachment, "putAttachment 2": m.putAttachment, "putAttachment 3": m.putAttachment, "abort": m.abortUpload,
+			"delete": m.deleteAttachment, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.check,
 		})
 		m.wantNothingLeft(t)
 	})

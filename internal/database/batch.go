@@ -102,7 +102,7 @@ func (b *batch) runCommand(tx *storage.WriteTx, p *pending) (mustRollBack bool) 
 	}
 	changesBefore := tx.Changes()
 	p.tx = tx.ID()
-	eventCount := b.configureEventRecording()
+	eventCount := b.configureEventCollection()
 	if p.err = b.db.runPending(tx, p); p.err != nil {
 		b.events = b.events[:eventCount]
 	}
@@ -278,7 +278,7 @@ func (db *DB) returnBatch(b *batch) {
 // depending on whether there are subscribers. It returns the number of events so far. It runs
 // before each command, because a subscriber whose watch was confirmed before a command arrived must
 // see that command, even if the batch had already started.
-func (b *batch) configureEventRecording() int {
+func (b *batch) configureEventCollection() int {
 	if b.db.changes.HasSubscribers() {
 		b.db.store.RecordChangesTo(&b.events)
 	} else {

@@ -26,7 +26,7 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	<-gate.Reached
 	second := db.Begin(t.Context(), newBatch(&signalingCommand{Command: newPut("a", `{"v":2}`), ran: ran}), first)
 	<-ran
-	gate.Open <- nil
+	gate.Release <- nil
 	must(t, errors.Join(first.Wait(), second.Wait()))
 	if got := documentJSON(t, db, "a"); got != `{"v":2}` {
 		t.Errorf("document a = %s, want the version of the second batch", got)

@@ -155,9 +155,9 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 // must be unchanged.
 func TestCompact_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	seeds, perOp := uint64(2), 4
+	seeds, crashesPerOp := uint64(2), 4
 	if testing.Short() {
-		seeds, perOp = 1, 1
+		seeds, crashesPerOp = 1, 1
 	}
 	stateCounts := map[string]int{}
 	for seed := range seeds {
@@ -168,7 +168,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 		must(t, err)
 		random := rand.New(rand.NewPCG(seed, 5))
 		for op := range disk.OpCount() + 1 {
-			for i := range perOp {
+			for i := range crashesPerOp {
 				mode := memfs.CrashModes()[(op+i)%4]
 				crashSeed := random.Uint64()
 				name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
@@ -355,7 +355,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	}
 }
 
-func TestCompact_RejectsMissingOpenOrUnknownDatabase(t *testing.T) {
+func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {

@@ -234,10 +234,10 @@ func TestAwait_IsWokenByCommit(t *testing.T) {
 	if db.IsAwaited() {
 		t.Error("the commit channel exists without a waiter")
 	}
-	written := db.NextCommit()
+	committed := db.NextCommit()
 	db.MustPut("users/2", `{}`)
 	select {
-	case <-written:
+	case <-committed:
 	default:
 		t.Error("Do returned before the waiters were woken")
 	}

@@ -52,9 +52,9 @@ func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 // after i commands, and acked[i] is the number of disk operations at that time.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	commands, images := 300, 300
+	commandCount, imageCount := 300, 300
 	if testing.Short() {
-		images = 60
+		imageCount = 60
 	}
 	disk, random := memfs.New(memfs.Record()), rand.New(rand.NewPCG(1, 5))
 	db, err := database.Open(smallOptions(disk))
@@ -65,7 +65,7 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	}
 	firstOp := disk.OpCount()
 	states, acked := []map[string]int64{{}}, []int{firstOp}
-	for range commands {
+	for range commandCount {
 		state := maps.Clone(states[len(states)-1])
 		id, name, value := ids[random.IntN(len(ids))], fmt.Sprintf("counter with a long name %02d", random.IntN(90)), random.Int64N(1000)
 		cmd := counterCommand(id, counter.Increment, name, value)
@@ -83,8 +83,8 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	}
 	must(t, db.Close())
 	modes := memfs.CrashModes()
-	for i := range images {
-		op := firstOp + i*(disk.OpCount()+1-firstOp)/images
+	for i := range imageCount {
+		op := firstOp + i*(disk.OpCount()+1-firstOp)/imageCount
 		image := disk.CrashAt(op, modes[i%len(modes)], random.Uint64())
 		db, err := database.Open(smallOptions(image))
 		must(t, err)

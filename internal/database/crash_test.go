@@ -53,14 +53,14 @@ func smallOptions(fsys vfs.FS) database.Options {
 
 // recordHistory runs at least commandCount commands, alone, merged or pipelined, with flushes,
 // syncs and restarts between them. The seed determines the whole run.
-func recordHistory(t *testing.T, seed uint64, commands int) *history {
+func recordHistory(t *testing.T, seed uint64, commandCount int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []*model{newModel()}}
 	h.faults = errorfs.New(h.disk)
 	random := rand.New(rand.NewPCG(seed, 1))
 	db, err := database.Open(smallOptions(h.faults))
 	must(t, err)
-	for len(h.ackedAt) < commands {
+	for len(h.ackedAt) < commandCount {
 		switch random.IntN(8) {
 		case 0, 1:
 			h.runMerged(t, db, random, 2+random.IntN(6))
@@ -258,12 +258,12 @@ func envNumber(variable string, fallback uint64) uint64 {
 
 // checkCrashImages checks the recovery from imageCount crash images, spread evenly over the disk
 // operations and crash modes.
-func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) {
+func (h *history) checkCrashImages(t *testing.T, seed uint64, imageCount int, coverage *crashCoverage) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
 	ops, modes := h.disk.OpCount()+1, memfs.CrashModes()
-	for i := range images {
-		op := i * ops / images
+	for i := range imageCount {
+		op := i * ops / imageCount
 		mode := modes[i%len(modes)]
 		crashSeed := random.Uint64()
 		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
@@ -277,20 +277,20 @@ func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, covera
 // checkRecovery opens the crash image of a power cut at disk operation op. The database must be in
 // an allowed state, be consistent, and accept new writes that survive a restart or a second power
 // cut. readModel does not set model.hiLo, so that value is taken from the matching allowed state.
-func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op int, coverage *crashCoverage) {
+func (h *history) checkRecovery(t *testing.T, label string, image *memfs.FS, op int, coverage *crashCoverage) {
 	t.Helper()
 	db, err := database.Open(smallOptions(image))
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: %v", label, err)
 	}
 	allowed := h.allowedStates(op)
 	found := readModel(t, db)
 	stateIndex := slices.IndexFunc(allowed, found.equal)
 	if stateIndex < 0 {
 		t.Fatalf("%s: %d states are allowed; found an impossible state, or lost an acknowledged command (-found +acknowledged):\n%s",
-			name, len(allowed), truncateDiff(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, modelEntry{}))))
+			label, len(allowed), truncateDiff(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, modelEntry{}))))
 	}
-	wantConsistent(t, name, db, found)
+	wantConsistent(t, label, db, found)
 	coverage.add(db, allowed, stateIndex)
 
 	found.hiLo = allowed[stateIndex].hiLo
@@ -310,12 +310,12 @@ func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op i
 	must(t, db.Close())
 	db, err = database.Open(smallOptions(image))
 	if err != nil {
-		t.Fatalf("%s: open again: %v", name, err)
+		t.Fatalf("%s: open again: %v", label, err)
 	}
 	if reopened := readModel(t, db); !reopened.equal(found) {
-		t.Fatalf("%s: writes after the recovery are lost", name)
+		t.Fatalf("%s: writes after the recovery are lost", label)
 	}
-	wantConsistent(t, name, db, found)
+	wantConsistent(t, label, db, found)
 	must(t, db.Close())
 }
 
@@ -376,28 +376,28 @@ func readModel(t *testing.T, db *database.DB) *model {
 }
 
 // wantConsistent checks pages, tables and documents, and compares the stored counts with the model.
-func wantConsistent(t *testing.T, name string, db *database.DB, m *model) {
+func wantConsistent(t *testing.T, label string, db *database.DB, m *model) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		for problem := range storage.Check(tx) {
-			t.Errorf("%s: storage: %v", name, problem)
+			t.Errorf("%s: storage: %v", label, problem)
 		}
 		for problem := range db.Store().Check(tx) {
-			t.Errorf("%s: documents: %v", name, problem)
+			t.Errorf("%s: documents: %v", label, problem)
 		}
-		return wantCounts(t, name, db, tx, m)
+		return wantCounts(t, label, db, tx, m)
 	}))
 }
 
 // wantCounts checks that Get finds each document of m, and that the statistics of the database and
 // of its collections match m.
-func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *model) error {
+func wantCounts(t *testing.T, label string, db *database.DB, tx storage.Tx, m *model) error {
 	t.Helper()
 	want := docstore.Stats{Documents: int64(len(m.documents)), Tombstones: int64(len(m.tombstones)), LastEtag: m.etag}
 	for key, d := range m.documents {
 		want.LastDocumentEtag = max(want.LastDocumentEtag, d.etag)
 		if got, ok, err := db.Store().Get(tx, key); err != nil || !ok || got.Etag != d.etag {
-			t.Errorf("%s: Get(%s) = etag %v, %v, %v, want the etag of the model", name, key, got.Etag, ok, err)
+			t.Errorf("%s: Get(%s) = etag %v, %v, %v, want the etag of the model", label, key, got.Etag, ok, err)
 		}
 	}
 	if m.etag > 0 {
@@ -405,7 +405,7 @@ func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *mo
 	}
 	stats, err := db.Store().Stats(tx)
 	if err != nil || stats != want {
-		t.Errorf("%s: stats %+v, %v, want %+v", name, stats, err, want)
+		t.Errorf("%s: stats %+v, %v, want %+v", label, stats, err, want)
 	}
 	counts := map[string][2]int64{}
 	collections, err := db.Store().Collections(tx)
@@ -413,7 +413,7 @@ func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *mo
 		counts[c.Name] = [2]int64{c.Documents, c.Tombstones}
 	}
 	if diff := cmp.Diff(counts, m.counts()); diff != "" {
-		t.Errorf("%s: collections (-got +want):\n%s", name, diff)
+		t.Errorf("%s: collections (-got +want):\n%s", label, diff)
 	}
 	return err
 }
@@ -427,9 +427,9 @@ func must(t testing.TB, err error) {
 
 // truncateDiff truncates a diff, because documents may be long.
 func truncateDiff(s string) string {
-	const clipBytes = 4000
-	if len(s) <= clipBytes {
+	const diffBytesMax = 4000
+	if len(s) <= diffBytesMax {
 		return s
 	}
-	return s[:clipBytes] + "…"
+	return s[:diffBytesMax] + "…"
 }

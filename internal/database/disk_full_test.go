@@ -35,7 +35,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		letters[i] = 'a' + byte(random.IntN(26))
 	}
 	text := `{"s":"` + string(letters) + `"}`
-	fill := func() (stored int) {
+	putUntilFull := func() (stored int) {
 		t.Helper()
 		for refused := 0; refused < 2; {
 			err := db.Do(t.Context(), newPut(fmt.Sprint("doc/", stored), text))
@@ -59,7 +59,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		flushAndSync()
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<20)
-	stored := fill()
+	stored := putUntilFull()
 	for i := range stored {
 		flushAndSync()
 		errs := runQueuedWith(t, db, db.DoOnce, []database.Command{newPut(fmt.Sprint("more/", i), text), &database.Delete{ID: fmt.Sprint("doc/", i)}})
@@ -70,7 +70,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 			must(t, db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("more/", i)}))
 		}
 	}
-	if refilled := fill(); refilled < stored/2 {
+	if refilled := putUntilFull(); refilled < stored/2 {
 		t.Errorf("%d documents fit after all of %d were deleted, want at least half as many", refilled, stored)
 	}
 }

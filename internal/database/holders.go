@@ -15,10 +15,10 @@ import (
 // SnapshotHolder describes a reader that holds an old snapshot, for monitoring; see DB.Holders. The
 // journals of all later commits must be retained until the reader ends.
 type SnapshotHolder struct {
-	What      string       // such as "GET /databases/shop/streams/docs"
-	Since     time.Time    // when the reader started
-	State     storage.TxID // the last transaction that the snapshot includes
-	HeldBytes int64        // the size of the journals retained for it
+	Description string       // such as "GET /databases/shop/streams/docs"
+	Since       time.Time    // when the reader started
+	TxID        storage.TxID // the last transaction that the snapshot includes
+	HeldBytes   int64        // the size of the journals retained for it
 }
 
 // SnapshotHold tracks the snapshot of one reader. It belongs to the request that reads. The request
@@ -65,7 +65,7 @@ func (h *SnapshotHold) Register(description string, since time.Time, abort func(
 		return
 	}
 	h.registered, h.abort = true, abort
-	h.holder, h.journalOffset = SnapshotHolder{What: description, Since: since, State: h.tx.ID()}, h.tx.JournalOffset()
+	h.holder, h.journalOffset = SnapshotHolder{Description: description, Since: since, TxID: h.tx.ID()}, h.tx.JournalOffset()
 	h.db.holders.add(h)
 }
 
@@ -126,11 +126,11 @@ func (db *DB) Holders() []SnapshotHolder {
 	db.leases.mu.Lock()
 	for _, l := range db.leases.byToken {
 		list = append(list, SnapshotHolder{
-			What: l.description, Since: l.started, State: l.tx.ID(), HeldBytes: db.env.RetainedBytes(l.tx.JournalOffset()),
+			Description: l.description, Since: l.started, TxID: l.tx.ID(), HeldBytes: db.env.RetainedBytes(l.tx.JournalOffset()),
 		})
 	}
 	db.leases.mu.Unlock()
-	slices.SortFunc(list, func(a, b SnapshotHolder) int { return cmp.Or(cmp.Compare(a.State, b.State), a.Since.Compare(b.Since)) })
+	slices.SortFunc(list, func(a, b SnapshotHolder) int { return cmp.Or(cmp.Compare(a.TxID, b.TxID), a.Since.Compare(b.Since)) })
 	return list
 }
 

@@ -73,7 +73,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	// small batches, so that the documents that refer to one value are mapped over several batches
 	o.Values, o.BatchBytesMax = values, 1<<9
-	const record = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
+	const definitions = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
 		"Maps":["from u in docs.Users let v = LoadCompareExchangeValue(u.key) select new { row = Id(u) + \" \" + (v == null ? \"none\" : v.city) }"]}}`
 	var db *database.DB
 	reopen := func() {
@@ -83,7 +83,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 		var err error
 		db, err = database.Open(o)
 		must(t, err)
-		must(t, db.Indexes().ApplyDefinitions([]byte(record), nil))
+		must(t, db.Indexes().ApplyDefinitions([]byte(definitions), nil))
 	}
 	reopen()
 	defer func() { must(t, db.Close()) }()

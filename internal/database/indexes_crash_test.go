@@ -29,13 +29,13 @@ import (
 // database without indexes.
 func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
-	empty := openDB(t, memfs.New()).Indexes()
+	emptySet := openDB(t, memfs.New()).Indexes()
 	autoDefinition := func(paths ...string) *index.AutoDefinition {
 		n := index.Requirements{Collection: "Users"}
 		for _, path := range paths {
 			n.Fields = append(n.Fields, index.RequiredField{Path: path})
 		}
-		_, a := empty.Find(n)
+		_, a := emptySet.Find(n)
 		return a
 	}
 	staticDefinition := func(extraField string) []byte {
@@ -45,14 +45,14 @@ func definitionSteps(t testing.TB) []func(*index.Set) error {
 		return text
 	}
 	narrow, wide := autoDefinition("name"), autoDefinition("name", "city")
-	_, groups := empty.Find(index.Requirements{Collection: "Users", GroupBy: []index.GroupKey{{Path: "name"}}})
+	_, grouping := emptySet.Find(index.Requirements{Collection: "Users", GroupBy: []index.GroupKey{{Path: "name"}}})
 	return []func(*index.Set) error{
 		func(s *index.Set) error { return s.ApplyDefinitions(nil, autoIndexesJSON(t, narrow)) },
 		func(s *index.Set) error {
-			return s.ApplyDefinitions(staticDefinition(""), autoIndexesJSON(t, narrow, wide, groups))
+			return s.ApplyDefinitions(staticDefinition(""), autoIndexesJSON(t, narrow, wide, grouping))
 		},
 		func(s *index.Set) error {
-			return s.ApplyDefinitions(staticDefinition(", more = 1"), autoIndexesJSON(t, wide, groups))
+			return s.ApplyDefinitions(staticDefinition(", more = 1"), autoIndexesJSON(t, wide, grouping))
 		},
 	}
 }
@@ -89,7 +89,7 @@ func isCollectionMismatch(err error) bool {
 
 // wantIndexed waits for each index, and compares it with the documents. label starts each failure
 // message.
-func wantIndexed(t testing.TB, name string, db *database.DB) {
+func wantIndexed(t testing.TB, label string, db *database.DB) {
 	t.Helper()
 	for _, idx := range db.Indexes().All() {
 		err := idx.Wait(t.Context())
@@ -99,12 +99,12 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 		}
 		// The index has been replaced, so start over with the current indexes.
 		if _, removed := errors.AsType[*index.RemovedError](err); removed {
-			wantIndexed(t, name, db)
+			wantIndexed(t, label, db)
 			return
 		}
 		must(t, err)
 		if snapshot.IsMapReduce() {
-			wantGrouped(t, name, db, snapshot)
+			wantGrouped(t, label, db, snapshot)
 			snapshot.Close()
 			continue
 		}
@@ -120,7 +120,7 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 				}
 			}
 			if diff := cmp.Diff(expectedTerms(t, db, field, idx.Name() == "ByCity"), got); diff != "" {
-				t.Errorf("%s: index %s, field %s (-documents +index):\n%s", name, idx.Definition().Name, field, diff)
+				t.Errorf("%s: index %s, field %s (-documents +index):\n%s", label, idx.Definition().Name, field, diff)
 			}
 		}
 		snapshot.Close()
@@ -129,7 +129,7 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 
 // wantGrouped compares the reduce results of an index with the number of users that have each value
 // of the field "name".
-func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Snapshot) {
+func wantGrouped(t testing.TB, label string, db *database.DB, snapshot *index.Snapshot) {
 	t.Helper()
 	got, want := map[string]int64{}, map[string]int64{}
 	found, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
@@ -140,7 +140,7 @@ func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Sna
 		row, ok, err := findResult(hit.ID)
 		must(t, err)
 		if !ok {
-			t.Errorf("%s: group %s is in the index, but has no reduce result", name, hit.ID)
+			t.Errorf("%s: group %s is in the index, but has no reduce result", label, hit.ID)
 			continue
 		}
 		key, _ := row.Root().Field("name")
@@ -159,7 +159,7 @@ func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Sna
 		return nil
 	}))
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("%s: groups (-documents +index):\n%s", name, diff)
+		t.Errorf("%s: groups (-documents +index):\n%s", label, diff)
 	}
 }
 
@@ -244,7 +244,7 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 	wantIndexed(t, "before", db)
 	must(t, db.Close())
 	ops, modes := disk.OpCount()+1, memfs.CrashModes()
-	survivedIndexes := 0
+	survivorCount := 0
 	for i := range images {
 		op := i * ops / images
 		name := fmt.Sprintf("seed %d, operation %d, %v", seed, op, modes[i%len(modes)])
@@ -253,7 +253,7 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 		must(t, steps[i%len(steps)](db.Indexes()))
 		for _, idx := range db.Indexes().All() {
 			if s, err := idx.Stats(); err == nil && s.Attempts > 0 {
-				survivedIndexes++
+				survivorCount++
 			}
 		}
 		wantIndexed(t, name, db)
@@ -268,7 +268,7 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 			return
 		}
 	}
-	if survivedIndexes == 0 {
+	if survivorCount == 0 {
 		t.Error("no index survived any of the power cuts")
 	}
 }

@@ -133,7 +133,7 @@ func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 }
 
 // wantExtensionEntries compares the entries of all indexes with the documents.
-func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
+func wantExtensionEntries(t *testing.T, label string, db *database.DB) {
 	t.Helper()
 	want := expectedEntries(t, db)
 	for _, idx := range db.Indexes().All() {
@@ -142,7 +142,7 @@ func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
 		must(t, err)
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			if stale, err := snapshot.IsStale(tx); err != nil || stale {
-				t.Errorf("%s: index %s is stale after a wait: %v", name, idx.Name(), err)
+				t.Errorf("%s: index %s is stale after a wait: %v", label, idx.Name(), err)
 			}
 			return nil
 		}))
@@ -165,7 +165,7 @@ func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
 		snapshot.Close()
 		if diff := cmp.Diff(want[idx.Name()], got); diff != "" {
 			failures, _ := idx.Failures()
-			t.Errorf("%s: index %s (-documents +index):\n%s%v", name, idx.Name(), diff, failures)
+			t.Errorf("%s: index %s (-documents +index):\n%s%v", label, idx.Name(), diff, failures)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 		sum   float64
 		count int
 	}
-	counted, sums := map[string]int64{}, map[string]group{}
+	counterSums, seriesSums := map[string]int64{}, map[string]group{}
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		store, city := db.Store(), ""
 		if d, ok, err := store.Get(tx, "cities/1"); err == nil && ok {
@@ -200,7 +200,7 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 				if strings.EqualFold(c.Name, "Likes") {
 					add("Likes", "%s %s %d", d.ID, c.Name, c.Total)
 				}
-				counted[c.Name] += c.Total
+				counterSums[c.Name] += c.Total
 			}
 			for s, err := range store.SeriesRecords(tx, d.ID) {
 				must(t, err)
@@ -216,17 +216,17 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 						add("HR", "%s %s %s", d.ID, e.At, value)
 					}
 					add("All", "%s %s %s %s %s", d.ID, s.Name, e.At, value, city)
-					g := sums[s.Name]
-					sums[s.Name] = group{g.sum + e.Values[0], g.count + 1}
+					g := seriesSums[s.Name]
+					seriesSums[s.Name] = group{g.sum + e.Values[0], g.count + 1}
 				}
 			}
 		}
 		return nil
 	}))
-	for name, total := range counted {
+	for name, total := range counterSums {
 		add("Counted", `{"Name":%q,"Value":%d}`, name, total)
 	}
-	for name, g := range sums {
+	for name, g := range seriesSums {
 		add("Sums", `{"Name":%q,"Value":%v,"Count":%d}`, name, g.sum, g.count)
 	}
 	for _, list := range rows {
@@ -258,7 +258,7 @@ func TestIndexes_MapOnlyChangedItems(t *testing.T) {
 	must(t, db.Do(t.Context(), appendSeries(0, 5000)))
 	must(t, db.Do(t.Context(), increment("a", "b", "c", "d")))
 	must(t, db.Indexes().ApplyDefinitions([]byte(extensionIndexes), nil))
-	wantMapped := func(name string, cmd database.Command, want int64) {
+	wantMappedAfter := func(name string, cmd database.Command, want int64) {
 		t.Helper()
 		idx, err := db.Indexes().Index(name)
 		must(t, err)
@@ -273,12 +273,12 @@ func TestIndexes_MapOnlyChangedItems(t *testing.T) {
 			t.Errorf("index %s mapped %d items, want %d", name, got, want)
 		}
 	}
-	wantMapped("Counters", increment("b"), 1)
-	wantMapped("Counters", increment("e"), 1)
-	wantMapped("Counters", newPut("users/1", `{"n":1,"@metadata":{"@collection":"Users"}}`), 0)
-	wantMapped("HR", appendSeries(5000, 1), 1)
-	wantMapped("HR", newPut("users/1", `{"n":2,"@metadata":{"@collection":"Users"}}`), 0)
-	wantMapped("HR", increment("a"), 0)
+	wantMappedAfter("Counters", increment("b"), 1)
+	wantMappedAfter("Counters", increment("e"), 1)
+	wantMappedAfter("Counters", newPut("users/1", `{"n":1,"@metadata":{"@collection":"Users"}}`), 0)
+	wantMappedAfter("HR", appendSeries(5000, 1), 1)
+	wantMappedAfter("HR", newPut("users/1", `{"n":2,"@metadata":{"@collection":"Users"}}`), 0)
+	wantMappedAfter("HR", increment("a"), 0)
 	idx, err := db.Indexes().Index("HR")
 	must(t, err)
 	if s, err := idx.Stats(); err != nil || s.Entries != 5001 || s.State != index.StateNormal {

@@ -19,9 +19,9 @@ func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	must(t, err)
 	db.Store().SetRevisionPolicies(policies)
 	watch := watchAll(t, db)
-	definition := func(name, from, groupBy, output string) string {
+	definition := func(name, collection, groupBy, output string) string {
 		return `"` + name + `":{"Name":"` + name + `","OutputReduceToCollection":"` + output + `",
-			"Maps":["from o in docs.` + from + ` select new { Day = o.Day, Month = o.Month, N = o.N }"],
+			"Maps":["from o in docs.` + collection + ` select new { Day = o.Day, Month = o.Month, N = o.N }"],
 			"Reduce":"from r in results group r by r.` + groupBy +
 			` into g select new { Day = g.Max(x => x.Day), Month = g.Max(x => x.Month), N = g.Sum(x => x.N) }"}`
 	}

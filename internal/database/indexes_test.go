@@ -38,16 +38,16 @@ func autoIndexesJSON(t testing.TB, list ...*index.AutoDefinition) []byte {
 // would if there is none. The second result is the definition of the new index, or nil if the index
 // existed. Applying definitions removes all indexes that are not listed, so the caller passes the
 // auto-indexes to keep in others.
-func ensureAutoIndex(t testing.TB, db *database.DB, n index.Requirements, others ...*index.AutoDefinition) (*index.Index, *index.AutoDefinition) {
+func ensureAutoIndex(t testing.TB, db *database.DB, requirements index.Requirements, others ...*index.AutoDefinition) (*index.Index, *index.AutoDefinition) {
 	t.Helper()
-	idx, missing := db.Indexes().Find(n)
+	idx, missing := db.Indexes().Find(requirements)
 	if idx != nil {
 		return idx, nil
 	}
 	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, append(others, missing)...)))
-	idx, _ = db.Indexes().Find(n)
+	idx, _ = db.Indexes().Find(requirements)
 	if idx == nil {
-		t.Fatalf("no index for %+v", n)
+		t.Fatalf("no index for %+v", requirements)
 	}
 	return idx, missing
 }
@@ -158,7 +158,7 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	defer func() { must(t, db.Close()) }()
 	byName, created := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
 	byTotal, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Orders", Fields: []index.RequiredField{{Path: "total"}}}, created)
-	wantState := func(state index.State, obsolete ...string) {
+	queryOtherAndWantState := func(state index.State, obsolete ...string) {
 		t.Helper()
 		must(t, byTotal.Wait(t.Context()))
 		queryIndex(t, db, byTotal, "total", `1`)
@@ -171,16 +171,16 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	}
 	queryIndex(t, db, byName, "name", `"ada"`)
 	minutes.Add(29)
-	wantState(index.StateNormal)
+	queryOtherAndWantState(index.StateNormal)
 	minutes.Add(1)
-	wantState(index.StateIdle)
+	queryOtherAndWantState(index.StateIdle)
 	queryIndex(t, db, byName, "name", `"ada"`)
-	wantState(index.StateNormal)
+	queryOtherAndWantState(index.StateNormal)
 	minutes.Add(100 * 60)
 	if names, _ := db.Indexes().Obsolete(); len(names) > 0 {
 		t.Errorf("obsolete although no index was queried: %v", names)
 	}
-	wantState(index.StateIdle, "Auto/Users/Byname")
+	queryOtherAndWantState(index.StateIdle, "Auto/Users/Byname")
 }
 
 // An index with corrupt files reports the error without affecting others, and can be reset.

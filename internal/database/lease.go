@@ -50,7 +50,7 @@ type lease struct {
 // It returns a *TooManyLeasesError if there are too many leases, a *ClosedError, or an error from
 // reading the state.
 func (db *DB) BeginLease(duration time.Duration) (Lease, error) {
-	return db.beginLease("snapshot of a client", min(duration, LeaseMax))
+	return db.beginLease("snapshot of a client", min(duration, LeaseDurationMax))
 }
 
 func (db *DB) beginLease(description string, duration time.Duration) (Lease, error) {
@@ -80,13 +80,13 @@ func (db *DB) readState(tx *storage.ReadTx) (State, error) {
 	return State{Etag: stats.LastEtag, ChangeVector: stats.ChangeVector}, err
 }
 
-func (ls *leases) add(name string, l *lease, now time.Time) error {
+func (ls *leases) add(databaseName string, l *lease, now time.Time) error {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	ls.dropLocked(func(old *lease) bool { return !now.Before(old.Expires) })
 	switch {
 	case ls.closed:
-		return &ClosedError{Name: name}
+		return &ClosedError{Name: databaseName}
 	case len(ls.byToken) >= LeasesMax:
 		return &TooManyLeasesError{}
 	case ls.byToken == nil:
@@ -107,7 +107,7 @@ func (db *DB) RenewLease(token string, duration time.Duration) (Lease, error) {
 	if err != nil {
 		return Lease{}, err
 	}
-	l.Expires = now.Add(min(duration, l.started.Add(LeaseMax).Sub(now)))
+	l.Expires = now.Add(min(duration, l.started.Add(LeaseDurationMax).Sub(now)))
 	return l.Lease, nil
 }
 

@@ -42,7 +42,7 @@ func benchPut(i int) *database.Put {
 // BenchmarkDo_Leases overwrites random documents with 64 writers, with and without a leased
 // snapshot open at all times. Run it for 30 s, the lifetime of a lease.
 func BenchmarkDo_Leases(b *testing.B) {
-	for _, interval := range []time.Duration{0, database.LeaseMax, time.Second} {
+	for _, interval := range []time.Duration{0, database.LeaseDurationMax, time.Second} {
 		b.Run(fmt.Sprintf("begun-every=%v", interval), func(b *testing.B) {
 			db := benchOpen(b, vfs.OS(), 100_000)
 			stop, peakBytes := make(chan struct{}), make(chan int64)
@@ -76,7 +76,7 @@ func holdLeases(b *testing.B, db *database.DB, interval time.Duration, stop chan
 	for {
 		if now := time.Now(); interval > 0 && now.Sub(lastBegun) >= interval {
 			lastBegun = now
-			if _, err := db.BeginLease(database.LeaseMax); err != nil {
+			if _, err := db.BeginLease(database.LeaseDurationMax); err != nil {
 				b.Error(err)
 			}
 		}

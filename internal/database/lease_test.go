@@ -56,11 +56,11 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
 	lease, err := db.BeginLease(time.Hour)
 	must(t, err)
-	if got := lease.Expires.Sub(now); got != database.LeaseMax {
-		t.Errorf("leased for %v, want no more than %v", got, database.LeaseMax)
+	if got := lease.Expires.Sub(now); got != database.LeaseDurationMax {
+		t.Errorf("leased for %v, want no more than %v", got, database.LeaseDurationMax)
 	}
 	must(t, db.Do(t.Context(), newPut("a", `{"v":2}`)))
-	now = now.Add(database.LeaseMax - 1)
+	now = now.Add(database.LeaseDurationMax - 1)
 	must(t, db.Do(t.Context(), newPut("a", `{"v":3}`)))
 	if got := readLeased(t, db, lease.Token, "a"); got != `{"v":1}` {
 		t.Errorf("unexpected result of a leased read: %s", got)

@@ -69,7 +69,7 @@ const (
 
 	// LeaseDurationMax is the maximum lifetime of a leased snapshot, including renewals. Its page
 	// versions may stay in memory, and its journals on disk, for that long.
-	LeaseMax = 30 * time.Second
+	LeaseDurationMax = 30 * time.Second
 	// longReadMax is how long a LongRead keeps one snapshot if memory allows. It is enough for an
 	// export of 100 GB.
 	longReadMax = time.Hour

@@ -252,9 +252,9 @@ func (m *model) nextBatch(after *model, random *rand.Rand) step {
 // nextHiLo returns a step that requests a HiLo range. The request names no previous range, so the
 // range has the minimum size of 32.
 func (m *model) nextHiLo(after *model) step {
-	const size = 32
+	const rangeSize = 32
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
-	after.hiLo += size
+	after.hiLo += rangeSize
 	after.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, after.hiLo))
 	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Out.Low != m.hiLo+1 || cmd.Out.High != after.hiLo {

@@ -83,11 +83,11 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	singles, doubles, others := (clients+2)/3, (clients+1)/3, clients/3
-	if got, want := documentJSON(t, db, "a"), fmt.Sprintf(`{"v":%d}`, rounds*(singles+2*doubles+others)); got != want {
+	singleClients, batchClients, indirectClients := (clients+2)/3, (clients+1)/3, clients/3
+	if got, want := documentJSON(t, db, "a"), fmt.Sprintf(`{"v":%d}`, rounds*(singleClients+2*batchClients+indirectClients)); got != want {
 		t.Errorf("a is %s, want %s", got, want)
 	}
-	if got, want := documentJSON(t, db, "b"), fmt.Sprintf(`{"v":%d}`, rounds*others); got != want {
+	if got, want := documentJSON(t, db, "b"), fmt.Sprintf(`{"v":%d}`, rounds*indirectClients); got != want {
 		t.Errorf("b is %s, want %s", got, want)
 	}
 }

@@ -173,12 +173,12 @@ func (r *recorder) writeLocked() {
 	if cap(r.buf) > 4*recordingBufferBytes {
 		r.buf = nil // release the memory of a huge batch
 	}
-	r.endLocked(err)
+	r.failLocked(err)
 }
 
 // failLocked logs err and makes the recording discard all later entries. It does nothing if err is
 // nil, or if the recording has already failed.
-func (r *recorder) endLocked(err error) {
+func (r *recorder) failLocked(err error) {
 	if err == nil || r.err != nil {
 		return
 	}
@@ -196,12 +196,12 @@ func (r *recorder) stop() error {
 	}
 	r.writeLocked()
 	if r.err == nil {
-		r.endLocked(r.file.Sync())
+		r.failLocked(r.file.Sync())
 	}
 	if r.err == nil {
-		r.endLocked(r.db.options.FS.SyncDir(path.Dir(r.path)))
+		r.failLocked(r.db.options.FS.SyncDir(path.Dir(r.path)))
 	}
-	r.endLocked(r.file.Close())
+	r.failLocked(r.file.Close())
 	return r.err
 }
 

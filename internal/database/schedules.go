@@ -13,10 +13,10 @@ import (
 // deletes the documents whose @expires has passed, or rewrites those whose @refresh has passed
 // without that property.
 type ApplySchedule struct {
-	Schedule docstore.Schedule
-	Now      time.Time
-	Limit    int // the maximum number of documents to process
-	Done     int // the result: the number of documents processed
+	Schedule  docstore.Schedule
+	Now       time.Time
+	Limit     int // the maximum number of documents to process
+	Processed int // the result: the number of documents processed
 
 	writes []Command // equivalent ordinary commands, for recordings
 }
@@ -33,7 +33,7 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		}
 		ids = append(ids, id)
 	}
-	c.Done, c.writes = len(ids), make([]Command, 0, len(ids))
+	c.Processed, c.writes = len(ids), make([]Command, 0, len(ids))
 	for _, id := range ids {
 		if c.Schedule == docstore.Expiration {
 			if _, _, err := store.DeleteAutomatically(tx, id, docstore.Any()); err != nil {

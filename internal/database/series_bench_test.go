@@ -23,8 +23,8 @@ import (
 // (999,000 ms), whose starts are scattered by multiplying with the prime 7919. The database is in
 // the temporary directory.
 func BenchmarkSeries(b *testing.B) {
-	for _, batchSize := range []int{1, 100} {
-		b.Run(fmt.Sprintf("append/entries=%d", batchSize), func(b *testing.B) { benchmarkAppends(b, batchSize) })
+	for _, entriesPerCommand := range []int{1, 100} {
+		b.Run(fmt.Sprintf("append/entries=%d", entriesPerCommand), func(b *testing.B) { benchmarkAppends(b, entriesPerCommand) })
 	}
 	b.Run("read/entries=1000", func(b *testing.B) {
 		db := openSeries(b)
@@ -77,7 +77,7 @@ func openSeries(b *testing.B) *database.DB {
 
 // benchmarkAppends runs b.N commands that each append entriesPerCommand entries, to the 100
 // documents in turn.
-func benchmarkAppends(b *testing.B, batchSize int) {
+func benchmarkAppends(b *testing.B, entriesPerCommand int) {
 	b.Helper()
 	db := openSeries(b)
 	defer db.Close()
@@ -89,8 +89,8 @@ func benchmarkAppends(b *testing.B, batchSize int) {
 		wg.Go(func() {
 			for i := int(next.Add(1)) - 1; i < b.N; i = int(next.Add(1)) - 1 {
 				in := bundle.SeriesChange{ID: fmt.Sprintf("users/%d", i%100), Name: "HR"}
-				for n := range batchSize {
-					in.Appends = append(in.Appends, heartRate(i/100*batchSize+n))
+				for n := range entriesPerCommand {
+					in.Appends = append(in.Appends, heartRate(i/100*entriesPerCommand+n))
 				}
 				if err := db.Do(b.Context(), &database.ChangeSeries{In: in}); err != nil {
 					b.Error(err)
@@ -100,5 +100,5 @@ func benchmarkAppends(b *testing.B, batchSize int) {
 	}
 	wg.Wait()
 	b.StopTimer()
-	b.ReportMetric(float64(b.N*batchSize)/b.Elapsed().Seconds(), "entries/s")
+	b.ReportMetric(float64(b.N*entriesPerCommand)/b.Elapsed().Seconds(), "entries/s")
 }

@@ -59,7 +59,7 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 
 // dumpSeries returns all time series as text, and runs the store's consistency check. label starts
 // each failure message.
-func dumpSeries(t *testing.T, name string, db *database.DB) string {
+func dumpSeries(t *testing.T, label string, db *database.DB) string {
 	t.Helper()
 	var text strings.Builder
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -79,7 +79,7 @@ func dumpSeries(t *testing.T, name string, db *database.DB) string {
 			}
 		}
 		for problem := range db.Store().Check(tx) {
-			t.Errorf("%s: %v", name, problem)
+			t.Errorf("%s: %v", label, problem)
 		}
 		return nil
 	}))
@@ -115,9 +115,9 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 		name := fmt.Sprintf("operation %d, %v", op, modes[i%len(modes)])
 		db, err := database.Open(smallOptions(disk.CrashAt(op, modes[i%len(modes)], uint64(i))))
 		must(t, err)
-		last, _ := slices.BinarySearch(acked, op+1)
-		if got := dumpSeries(t, name, db); got != states[last-1] && (last == len(states) || got != states[last]) {
-			t.Fatalf("%s: found an impossible state:\n%s\nacknowledged:\n%s", name, got, states[last-1])
+		firstUnacked, _ := slices.BinarySearch(acked, op+1)
+		if got := dumpSeries(t, name, db); got != states[firstUnacked-1] && (firstUnacked == len(states) || got != states[firstUnacked]) {
+			t.Fatalf("%s: found an impossible state:\n%s\nacknowledged:\n%s", name, got, states[firstUnacked-1])
 		}
 		must(t, db.Close())
 	}

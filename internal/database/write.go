@@ -87,7 +87,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // which keeps them in commit order, and taking from the store what this batch has touched and
 // whether it left attachment contents for the cleaner.
 func (db *DB) commitBatch() {
-	start, throttles := db.batchLog.now(), db.env.Throttles()
+	start, throttlesBefore := db.batchLog.now(), db.env.Throttles()
 	db.ExpireSnapshots()
 	batch := db.takeBatch()
 	commit, err := batch.run()
@@ -99,13 +99,13 @@ func (db *DB) commitBatch() {
 		db.changes.Publish(batch.events)
 		seq = 0
 	}
-	released := db.store.TakeReleased()
+	mayHaveGarbage := db.store.TakeReleased()
 	batch.touched = db.store.TakeTouched(batch.touched[:0])
 	db.queue.handOver()
 	if err == nil {
 		err = commit.Wait()
 	}
-	if released {
+	if mayHaveGarbage {
 		db.cleaner.wake()
 	}
 	if err == nil {
@@ -116,7 +116,7 @@ func (db *DB) commitBatch() {
 	batch.setOutcomes(err)
 	batch.addToRecording()
 	db.queue.finishWrite()
-	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttles)
+	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttlesBefore)
 	db.outbox.publish(&db.changes, seq)
 	batch.wakeCallers()
 	batch.commitSessions()

@@ -151,14 +151,14 @@ func (q *writeQueue) handOver() {
 // batch has been taking in commands meanwhile, it must now stop and commit. finishWrite then yields
 // the CPU, so that the next batch starts its write before any caller is woken.
 func (q *writeQueue) finishWrite() {
-	if q.endGrowing() {
+	if q.markWritten() {
 		runtime.Gosched()
 	}
 }
 
 // markWritten counts one batch as written and wakes the current committer. It reports whether that
 // committer was waiting for more commands.
-func (q *writeQueue) endGrowing() bool {
+func (q *writeQueue) markWritten() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.unwrittenBatches--

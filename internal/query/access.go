@@ -44,7 +44,7 @@ func (a accessPath) String() string {
 
 // planAccessPath chooses the access path for a where condition that isStoreCondition has accepted.
 // c is nil if the query has no where clause.
-func (pl *planner) planWhere(c rql.Condition) accessPath {
+func (pl *planner) planAccessPath(c rql.Condition) accessPath {
 	switch c := c.(type) {
 	case *rql.Compare:
 		return pl.accessByIDs([]jsondoc.Value{pl.evalValue(c.Right)})

@@ -21,7 +21,7 @@ type distinctSet struct {
 
 // acceptIfDistinct reports whether no earlier row had the same column values, and if so adds the
 // row to the set. Values are compared like the keys of a group by clause, so 7 equals 7.0.
-func (r *Result) isDistinct(row *Row) (bool, error) {
+func (r *Result) acceptIfDistinct(row *Row) (bool, error) {
 	p := &r.projector
 	if err := p.moveTo(r, row); err != nil {
 		return false, err

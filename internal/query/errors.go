@@ -12,14 +12,14 @@ import (
 type InvalidError = condition.InvalidError
 
 // UnknownSorterError reports an order by clause that names a custom sorter that does not exist.
-type SorterError struct {
+type UnknownSorterError struct {
 	rql.Pos
 	Name string // as written in the query
 }
 
-func (e *SorterError) Kind() fault.Kind { return fault.Invalid }
+func (e *UnknownSorterError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *SorterError) Error() string {
+func (e *UnknownSorterError) Error() string {
 	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric",
 		e.LineColumn(), e.Name)
 }

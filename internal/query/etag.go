@@ -15,8 +15,8 @@ import (
 // gives its document a new one. So if the last etag is unchanged, nothing was written; if the
 // document count is also unchanged, nothing was deleted.
 type sourceState struct {
-	replica         string // each replica has its own etags, which are not comparable across replicas
-	documents       int64
+	replicaID       string // each replica has its own etags, which are not comparable across replicas
+	documentCount   int64
 	lastEtag        int64
 	externalVersion uint64 // compare-exchange state if read, plus the time if Plan.volatile
 }
@@ -31,7 +31,7 @@ func (p *Plan) readsRelated() bool {
 // Deleting a document also advances that etag.
 func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
-	_, state.replica = db.Store.LastWriter()
+	_, state.replicaID = db.Store.LastWriter()
 	if p.volatile { // the same data gives a different result at a different time
 		state.externalVersion = uint64(db.Now.UnixNano())
 	}
@@ -47,14 +47,14 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 		if err != nil {
 			return state, err
 		}
-		state.documents, state.lastEtag = stats.Documents, stats.LastEtag
+		state.documentCount, state.lastEtag = stats.Documents, stats.LastEtag
 	}
 	if !p.allDocs && p.index == "" {
 		documents, lastEtag, err := store.CollectionState(tx, p.collection)
 		if err != nil {
 			return state, err
 		}
-		state.documents, state.lastEtag = documents, max(state.lastEtag, lastEtag)
+		state.documentCount, state.lastEtag = documents, max(state.lastEtag, lastEtag)
 	}
 	return state, nil
 }
@@ -75,8 +75,8 @@ func queryHash(q *rql.Query, params jsondoc.Doc, external []byte) uint64 {
 // etag computes the etag of a result: a 64-bit FNV-1a hash of the query, the page, and the state of
 // the source and of the index.
 func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
-	b := append(make([]byte, 0, 160), s.replica...)
-	for _, n := range [...]uint64{p.hash, uint64(s.documents), uint64(s.lastEtag), s.externalVersion, uint64(page.Start), uint64(page.Size)} {
+	b := append(make([]byte, 0, 160), s.replicaID...)
+	for _, n := range [...]uint64{p.hash, uint64(s.documentCount), uint64(s.lastEtag), s.externalVersion, uint64(page.Start), uint64(page.Size)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	if index != nil {

@@ -24,8 +24,8 @@ type facet struct {
 	aggregations     []facetAggregation
 
 	order            string // ValueAsc, ValueDesc, CountAsc or CountDesc
-	start            int
-	pageSize         int
+	valuesOffset     int
+	valuesMax        int
 	includeRemaining bool // list the values that valuesMax has cut off
 }
 
@@ -56,7 +56,7 @@ func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 	}
 	result := t.newFacet(o, f.Pos)
 	for _, c := range f.Ranges {
-		result.ranges = append(result.ranges, facetRange{text: t.formatRange(c), query: t.translateCondition(c)})
+		result.ranges = append(result.ranges, facetRange{text: t.formatFacetRange(c), query: t.translateCondition(c)})
 		if result.name == "" {
 			result.name = rangeField(c)
 		}
@@ -73,8 +73,8 @@ func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 
 func (t *translator) newFacet(o options, at rql.Pos) *facet {
 	f := &facet{
-		order: o.text("TermSortMode", "ValueAsc"), start: o.integer("Start", 0),
-		pageSize: o.integer("PageSize", allRows), includeRemaining: o.boolean("IncludeRemainingTerms"),
+		order: o.text("TermSortMode", "ValueAsc"), valuesOffset: o.integer("Start", 0),
+		valuesMax: o.integer("PageSize", allRows), includeRemaining: o.boolean("IncludeRemainingTerms"),
 	}
 	if !slices.Contains([]string{"ValueAsc", "ValueDesc", "CountAsc", "CountDesc"}, f.order) {
 		t.reject(at, fmt.Sprintf("TermSortMode is %q", f.order), "it can be ValueAsc, ValueDesc, CountAsc or CountDesc")
@@ -138,7 +138,7 @@ func rangeField(c rql.Condition) string {
 }
 
 // formatFacetRange formats a range condition with its parameters replaced by their values.
-func (t *translator) formatRange(c rql.Condition) string {
+func (t *translator) formatFacetRange(c rql.Condition) string {
 	substitute := func(v rql.Value) rql.Value {
 		if _, ok := v.(*rql.Param); !ok {
 			return v
@@ -153,7 +153,7 @@ func (t *translator) formatRange(c rql.Condition) string {
 	case *rql.And:
 		texts := make([]string, len(c.Terms))
 		for i, term := range c.Terms {
-			texts[i] = t.formatRange(term)
+			texts[i] = t.formatFacetRange(term)
 		}
 		return strings.Join(texts, " and ")
 	case *rql.Compare:

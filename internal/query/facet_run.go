@@ -17,13 +17,13 @@ type facetBucket struct {
 }
 
 func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error) {
-	buckets, err := f.count(matches)
+	buckets, err := f.computeBuckets(matches)
 	if err != nil {
 		return dst, err
 	}
 	r.includeFacetTerms(f.field, buckets)
-	page := buckets[min(f.start, len(buckets)):]
-	rest := page[min(f.pageSize, len(page)):]
+	page := buckets[min(f.valuesOffset, len(buckets)):]
+	rest := page[min(f.valuesMax, len(page)):]
 	page = page[:len(page)-len(rest)]
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), f.name)
 	dst = append(dst, `,"Values":[`...)
@@ -36,9 +36,9 @@ func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]b
 		}
 	}
 	dst = append(dst, `],"RemainingTerms":[`...)
-	hits := 0
+	remainingHits := 0
 	for i, v := range rest {
-		hits += v.Rows
+		remainingHits += v.Rows
 		if !f.includeRemaining {
 			continue
 		}
@@ -48,15 +48,15 @@ func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]b
 		dst = jsondoc.AppendString(dst, v.text)
 	}
 	dst = strconv.AppendInt(append(dst, `],"RemainingTermsCount":`...), int64(len(rest)), 10)
-	dst = strconv.AppendInt(append(dst, `,"RemainingHits":`...), int64(hits), 10)
+	dst = strconv.AppendInt(append(dst, `,"RemainingHits":`...), int64(remainingHits), 10)
 	return append(dst, '}'), nil
 }
 
 // computeBuckets returns the buckets of the facet. Ranges are in query order, and terms in the
 // order f.order. The bucket of null is labeled "NULL", the same string as noUpperBound.
-func (f *facet) count(matches *inverted.Result) ([]facetBucket, error) {
+func (f *facet) computeBuckets(matches *inverted.Result) ([]facetBucket, error) {
 	if f.field == "" {
-		return f.countRanges(matches)
+		return f.computeRangeBuckets(matches)
 	}
 	buckets, err := matches.Buckets(f.field, f.aggregatedFields...)
 	if err != nil {
@@ -84,7 +84,7 @@ func (f *facet) count(matches *inverted.Result) ([]facetBucket, error) {
 	return result, nil
 }
 
-func (f *facet) countRanges(matches *inverted.Result) ([]facetBucket, error) {
+func (f *facet) computeRangeBuckets(matches *inverted.Result) ([]facetBucket, error) {
 	ranges := f.ranges
 	if len(ranges) == 0 {
 		ranges = []facetRange{{allResultsFacet, inverted.All{}}}

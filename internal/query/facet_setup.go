@@ -30,7 +30,7 @@ func (t *translator) facetsFromSetup(f *rql.Facet) (facets []summary) {
 		o := options{item}
 		result := t.newFacet(nestedOptions(o), f.Pos)
 		result.name = o.text("FieldName", "")
-		result.field = t.fieldByPath(result.name)
+		result.field = t.requireFieldByPath(result.name)
 		t.addAggregations(result, o)
 		result.finish(o.text("DisplayFieldName", ""))
 		facets = append(facets, result)
@@ -80,17 +80,17 @@ func (t *translator) addAggregations(target *facet, o options) {
 		}
 		for field := range fields.Items() {
 			if field.Kind() == jsondoc.String {
-				target.addAggregation(function, t.fieldByPath(field.Str()), "")
+				target.addAggregation(function, t.requireFieldByPath(field.Str()), "")
 				continue
 			}
 			item := options{field}
-			target.addAggregation(function, t.fieldByPath(item.text("Name", "")), item.text("DisplayName", ""))
+			target.addAggregation(function, t.requireFieldByPath(item.text("Name", "")), item.text("DisplayName", ""))
 		}
 	}
 }
 
 // requireFieldByPath is like indexField, for a path from a setup document rather than the query.
-func (t *translator) fieldByPath(path string) string {
+func (t *translator) requireFieldByPath(path string) string {
 	if t.requirements == nil {
 		return path
 	}

@@ -65,7 +65,7 @@ func (r *Result) keepDuplicatesIfStored() error {
 	}
 	for i := range sel.columns {
 		f, ok := sel.columns[i].value.(*field)
-		if !ok || f.source > 0 {
+		if !ok || f.loadNumber > 0 {
 			continue
 		}
 		info, err := r.db.Index.Reader.Field(f.text())
@@ -79,8 +79,8 @@ func (r *Result) keepDuplicatesIfStored() error {
 
 // append reads the field from the index or the document, as the request's FieldSource prescribes.
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if f.source > 0 {
-		dst, ok := p.loaded[f.source-1].append(dst, f.appendFromDocument)
+	if f.loadNumber > 0 {
+		dst, ok := p.loaded[f.loadNumber-1].append(dst, f.appendFromDocument)
 		return dst, ok, nil
 	}
 	source := p.r.page.Fields

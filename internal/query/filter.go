@@ -12,11 +12,11 @@ import (
 
 // filter is the plan of the filter and filter_limit clauses.
 type filter struct {
-	cond     rql.Condition // nil if there is only a filter_limit
-	scope    condition.Scope
-	programs []*program // parallel to scriptTests, the parts of cond that JavaScript evaluates
-	calls    []*rql.Test
-	limit    int // maximum number of matches to scan
+	cond        rql.Condition // nil if there is only a filter_limit
+	scope       condition.Scope
+	programs    []*program // parallel to scriptTests, the parts of cond that JavaScript evaluates
+	scriptTests []*rql.Test
+	limit       int // maximum number of matches to scan
 }
 
 // planFilter returns nil if the query has neither filter nor filter_limit. It compiles the
@@ -29,8 +29,8 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	f.cond = pl.extractScriptTests(c, f)
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
-		if !slices.Contains(f.calls, t) {
-			f.addTest(pl, t, pl.expression(t.Call))
+		if !slices.Contains(f.scriptTests, t) {
+			f.addScriptTest(pl, t, pl.scriptExpression(t.Call))
 		}
 		return nil, nil
 	}
@@ -40,8 +40,8 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	return f
 }
 
-func (f *filter) addTest(pl *planner, t *rql.Test, expression string) {
-	f.calls = append(f.calls, t)
+func (f *filter) addScriptTest(pl *planner, t *rql.Test, expression string) {
+	f.scriptTests = append(f.scriptTests, t)
 	f.programs = append(f.programs, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
@@ -60,12 +60,12 @@ func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition 
 		return &rql.Exact{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
 	case *rql.ScriptTest:
 		test := &rql.Test{Pos: c.Pos}
-		f.calls, f.programs = append(f.calls, test), append(f.programs, pl.planScriptCondition(&c.Script))
+		f.scriptTests, f.programs = append(f.scriptTests, test), append(f.programs, pl.planScriptCondition(&c.Script))
 		return test
 	case *rql.Compare:
 		if call, ok := c.Left.(*rql.Call); ok && pl.findDeclaration(call) != nil {
 			test := &rql.Test{Pos: c.Pos, Call: call}
-			f.addTest(pl, test, pl.expression(call)+" "+scriptOperators[c.Op]+" "+pl.expression(c.Right))
+			f.addScriptTest(pl, test, pl.scriptExpression(call)+" "+scriptOperators[c.Op]+" "+pl.scriptExpression(c.Right))
 			return test
 		}
 	}
@@ -89,10 +89,10 @@ var scriptOperators = [...]string{
 func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
-		source := f.programs[slices.Index(f.calls, t)]
-		compiled, err := r.db.compile(source)
+		testProgram := f.programs[slices.Index(f.scriptTests, t)]
+		compiled, err := r.db.compile(testProgram)
 		return func(string, jsondoc.Doc) (bool, error) {
-			text, err := r.projector.run(source, compiled)
+			text, err := r.projector.run(testProgram, compiled)
 			return string(text) == "true", err
 		}, err
 	}
@@ -132,7 +132,7 @@ func (r *Result) applyFilter() error {
 		}
 	}
 	matches := &filteredMatches{}
-	for row, err := range r.candidates() {
+	for row, err := range r.allMatches() {
 		if err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func (r *Result) applyFilter() error {
 			return fmt.Errorf("filter %s: %w", row.Document.ID, err)
 		}
 		if ok && distinct {
-			ok, err = r.isDistinct(&row)
+			ok, err = r.acceptIfDistinct(&row)
 		}
 		if err != nil {
 			return err

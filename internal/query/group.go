@@ -44,7 +44,7 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 		switch v := item.Value.(type) {
 		case *rql.Call:
 			if v.Name == "count" || v.Name == "sum" {
-				t.aggregate(v)
+				t.aggregateField(v)
 			}
 		case *rql.Path:
 			if !t.isLoaded(v) {
@@ -56,7 +56,7 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 
 // aggregateField returns the name that key(), count() or sum(field) has in a reduce result. It adds
 // a count or a sum to the index requirements.
-func (t *translator) aggregate(c *rql.Call) string {
+func (t *translator) aggregateField(c *rql.Call) string {
 	switch {
 	case !t.isGrouped():
 		t.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
@@ -91,7 +91,7 @@ func (t *translator) groupField(p *rql.Path) string {
 		}
 	}
 	if c, ok := t.aliases[path].(*rql.Call); ok && (c.Name == "count" || c.Name == "sum" || c.Name == "key") {
-		return t.aggregate(c)
+		return t.aggregateField(c)
 	}
 	for _, f := range t.requirements.Fields {
 		if f.Kind == index.Sum && f.Path == path {
@@ -107,7 +107,7 @@ func (t *translator) groupField(p *rql.Path) string {
 }
 
 // groupColumn returns the value and the default name of a column in a query with group by.
-func (t *translator) column(v rql.Selected) (value columnValue, name string) {
+func (t *translator) groupColumn(v rql.Selected) (value columnValue, name string) {
 	switch v := v.(type) {
 	case *rql.Path:
 		if t.isLoaded(v) {
@@ -119,9 +119,9 @@ func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 		case "key":
 			return t.keyColumn()
 		case "count":
-			return groupValue{t.aggregate(v)}, "Count"
+			return groupValue{t.aggregateField(v)}, "Count"
 		case "sum":
-			value = groupValue{t.aggregate(v)}
+			value = groupValue{t.aggregateField(v)}
 			if path, ok := v.Args[0].(*rql.Path); ok {
 				name = t.relativePath(path)
 			}

@@ -18,7 +18,7 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 		return
 	}
 	batch := hitBatchPool.Get().(*hitBatch)
-	batch.r, batch.documents, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
+	batch.r, batch.lookups, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
 	defer batch.release()
 	for hit, err := range matches.HitsFrom(r.page.Start) {
 		if err != nil {
@@ -38,7 +38,7 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 // hitBatch collects hits so that their documents can be looked up together.
 type hitBatch struct {
 	r                  *Result
-	documents          *docstore.Lookups
+	lookups            *docstore.Lookups
 	remaining, deleted int // rows still needed for the page; hits whose documents no longer exist
 	row                Row // reused for all hits: a Row is large, and collectExtras takes its address
 
@@ -51,7 +51,7 @@ type hitBatch struct {
 var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
 
 func (b *hitBatch) release() {
-	b.documents.Release()
+	b.lookups.Release()
 	*b = hitBatch{}
 	hitBatchPool.Put(b)
 }
@@ -63,9 +63,9 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	b.count = 0
 	i := 0
 	loadDocument := r.loadHitDocument
-	if r.db.Index.Group == nil && !r.page.Entries {
-		b.documents.Find(b.ids[:count])
-		loadDocument = func(string) (docstore.Document, bool, error) { return b.documents.Get(i) }
+	if r.db.Index.FindReduceResult == nil && !r.page.Entries {
+		b.lookups.Find(b.ids[:count])
+		loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.Get(i) }
 	}
 	for ; i < count; i++ {
 		ok, err := r.readHit(&b.row, &b.hits[i], loadDocument)

@@ -49,16 +49,16 @@ func (pl *planner) planIncludes(items []rql.Include) *includePlan {
 		case *rql.IncludePath:
 			includes.documents = append(includes.documents, pl.planReference(x.Path))
 		case *rql.IncludeCounters:
-			includes.counters = append(includes.counters, pl.includeCounters(x))
+			includes.counters = append(includes.counters, pl.planCounterInclude(x))
 			includes.requireDocument(x.Source == nil, x.Pos, "counters()")
 		case *rql.IncludeTimeSeries:
-			includes.series = append(includes.series, pl.includeSeries(x))
+			includes.series = append(includes.series, pl.planSeriesInclude(x))
 			includes.requireDocument(x.Source == nil, x.Pos, "timeseries()")
 		case *rql.IncludeCompareExchange:
 			includes.compareExchange = append(includes.compareExchange, pl.resolveField(x.Path))
 			pl.readsCompareExchange = true
 		case *rql.IncludeRevisions:
-			includes.revisions = append(includes.revisions, pl.includeRevisions(x)...)
+			includes.revisions = append(includes.revisions, pl.planRevisionIncludes(x)...)
 			includes.requireDocument(slices.ContainsFunc(includes.revisions, func(r revisionInclude) bool { return r.beforeDate != "" }),
 				x.Pos, "revisions() with a date")
 		default:
@@ -82,7 +82,7 @@ func (in *includePlan) requireDocument(usesRowDocument bool, at rql.Pos, what st
 // includeSet collects what the rows refer to, without duplicates and in order of first appearance.
 type includeSet struct {
 	ids       []string
-	seen      map[string]bool
+	seenIDs   map[string]bool
 	keys      []string // keys of compare-exchange values
 	counters  []IncludedCounters
 	series    []IncludedSeries
@@ -98,26 +98,26 @@ type includeSet struct {
 
 func (s *includeSet) addID(id string) {
 	key := fold(id)
-	if key == "" || s.seen[key] {
+	if key == "" || s.seenIDs[key] {
 		return
 	}
-	if s.seen == nil {
-		s.seen = make(map[string]bool)
+	if s.seenIDs == nil {
+		s.seenIDs = make(map[string]bool)
 	}
-	s.seen[key] = true
+	s.seenIDs[key] = true
 	s.ids = append(s.ids, id)
 }
 
 // truncateIDs removes all but the first n IDs.
 func (s *includeSet) truncateIDs(n int) {
 	for _, id := range s.ids[n:] {
-		delete(s.seen, fold(id))
+		delete(s.seenIDs, fold(id))
 	}
 	s.ids = s.ids[:n]
 }
 
 // addCompareExchangeKey adds the key of a compare-exchange value, unless it is empty.
-func (s *includeSet) addKey(key string) {
+func (s *includeSet) addCompareExchangeKey(key string) {
 	if key != "" && !slices.Contains(s.keys, key) {
 		s.keys = append(s.keys, key)
 	}
@@ -140,16 +140,16 @@ func (r *Result) collectIncludes(row *Row) error {
 	r.included.unresolved = r.included.unresolved[:0]
 	for i := range includes.documents {
 		if ref := &includes.documents[i]; len(ref.steps) == 0 { // a bare alias, of from or load
-			p.forEachReference(&ref.field, r.included.addID)
-		} else if !p.forEachID(ref, r.included.addID) {
+			p.forEachDocumentID(&ref.field, r.included.addID)
+		} else if !p.forEachReferencedID(ref, r.included.addID) {
 			r.included.unresolved = append(r.included.unresolved, ref)
 		}
 	}
 	for i := range includes.compareExchange {
-		p.forEachString(&includes.compareExchange[i], r.included.addKey)
+		p.forEachString(&includes.compareExchange[i], r.included.addCompareExchangeKey)
 	}
 	for i := range includes.counters {
-		p.forEachReference(includes.counters[i].owner, func(id string) { r.included.addCounters(id, includes.counters[i].names) })
+		p.forEachDocumentID(includes.counters[i].owner, func(id string) { r.included.addCounters(id, includes.counters[i].names) })
 	}
 	if err := p.collectSeries(includes.series); err != nil {
 		return err
@@ -158,7 +158,7 @@ func (r *Result) collectIncludes(row *Row) error {
 }
 
 // forEachReferencedID calls fn with each ID that f produces, and reports whether f has any values.
-func (p *projector) forEachID(f *reference, fn func(id string)) bool {
+func (p *projector) forEachReferencedID(f *reference, fn func(id string)) bool {
 	found := false
 	p.forEachValue(&f.field, func(v jsondoc.Value) bool {
 		found = true
@@ -182,7 +182,7 @@ func (p *projector) forEachString(f *field, fn func(string)) bool {
 
 // forEachDocumentID calls fn with each document ID that f denotes. f is an alias, a path to IDs, or
 // nil for the row itself.
-func (p *projector) forEachReference(f *field, fn func(id string)) {
+func (p *projector) forEachDocumentID(f *field, fn func(id string)) {
 	switch {
 	case f == nil:
 		if p.row.IsDocument() {
@@ -219,7 +219,7 @@ func (r *Result) collectProjectedIncludes(text []byte) error {
 // IncludedDocuments returns the documents that the include clause and scripts requested for the
 // rows read so far, without duplicates and in order of first appearance. IDs without a document are
 // skipped. Document.Data points into pages and is valid until the transaction ends.
-func (r *Result) Includes() ([]docstore.Document, error) {
+func (r *Result) IncludedDocuments() ([]docstore.Document, error) {
 	var docs []docstore.Document
 	for _, id := range r.included.ids {
 		doc, ok, err := r.store.Get(r.tx, id)

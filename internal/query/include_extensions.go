@@ -23,7 +23,7 @@ type IncludedCounters struct {
 	Names []string // empty means all counters
 }
 
-func (pl *planner) includeCounters(x *rql.IncludeCounters) counterInclude {
+func (pl *planner) planCounterInclude(x *rql.IncludeCounters) counterInclude {
 	return counterInclude{pl.optionalField(x.Source), pl.stringArgs(x.Names)}
 }
 
@@ -101,7 +101,7 @@ type IncludedSeries struct {
 	From, To timeseries.Instant
 }
 
-func (pl *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
+func (pl *planner) planSeriesInclude(x *rql.IncludeTimeSeries) seriesInclude {
 	in := seriesInclude{owner: pl.optionalField(x.Source), kind: x.Range.Kind, from: timeseries.InstantMin, to: timeseries.InstantMax}
 	if p, ok := x.Name.(*rql.Path); ok {
 		in.name = p.Text()
@@ -141,7 +141,7 @@ func (p *projector) collectSeries(list []seriesInclude) error {
 	for i := range list {
 		in := &list[i]
 		var ids []string
-		p.forEachReference(in.owner, func(id string) { ids = append(ids, id) })
+		p.forEachDocumentID(in.owner, func(id string) { ids = append(ids, id) })
 		for _, id := range ids {
 			if err := p.addSeries(id, in); err != nil {
 				return err
@@ -217,7 +217,7 @@ type IncludedRevision struct {
 // planRevisionIncludes plans revisions(…). Clients quote paths, so a string is treated as a path
 // unless it is a date or has a colon, which marks a change vector. Any other string that is empty
 // or starts with a digit is rejected as a malformed date.
-func (pl *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
+func (pl *planner) planRevisionIncludes(x *rql.IncludeRevisions) []revisionInclude {
 	var list []revisionInclude
 	for _, arg := range x.Args {
 		if path, ok := arg.(*rql.Path); ok {

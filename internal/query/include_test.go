@@ -35,7 +35,7 @@ func (d *testDatabase) runIncludes(t testing.TB, text, params string) (ids []str
 				return err
 			}
 		}
-		docs, err := r.Includes()
+		docs, err := r.IncludedDocuments()
 		for _, doc := range docs {
 			ids = append(ids, doc.ID)
 		}
@@ -69,7 +69,7 @@ func TestIncludes_Documents(t *testing.T) {
 
 // The series of people/1 has an entry every 20 minutes from 09:50 to 12:10 (see
 // newHeartRateDatabase), which determines the ranges that first and last resolve to.
-func TestIncludes_Extensions(t *testing.T) {
+func TestIncludes_ExtensionsAndCompareExchangeKeys(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	d.update(t, func(tx *storage.WriteTx) error {
 		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 3}})

@@ -43,7 +43,7 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 // isLoaded reports whether p starts with an alias from the load clause.
 func (pl *planner) isLoaded(p *rql.Path) bool {
 	f := pl.resolveField(p)
-	return f.source > 0
+	return f.loadNumber > 0
 }
 
 // loadedDocs holds the documents that one item of the load clause found for a row.

@@ -74,13 +74,13 @@ func (t *translator) operandField(v rql.Value) string {
 	case *rql.Path:
 		return t.indexField(v, t.comparisonKind())
 	case *rql.Call:
-		t.checkBuiltIn(v)
+		t.rejectDeclaredFunction(v)
 		switch v.Name {
 		case "id":
 			t.checkID(v)
 			return inverted.FieldID
 		case "key", "count", "sum":
-			return t.aggregate(v)
+			return t.aggregateField(v)
 		}
 		t.reject(v.Pos, v.Name+"() cannot be compared with", "it is a value: put it on the right side of the operator")
 	default:
@@ -97,7 +97,7 @@ func (t *translator) comparisonKind() index.FieldKind {
 }
 
 // rejectDeclaredFunction rejects c if it calls a declared function, which an index cannot evaluate.
-func (t *translator) checkBuiltIn(c *rql.Call) {
+func (t *translator) rejectDeclaredFunction(c *rql.Call) {
 	if t.findDeclaration(c) != nil {
 		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name),
 			"use it in a filter clause, or compute its value in an index")

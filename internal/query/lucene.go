@@ -14,20 +14,20 @@ import (
 // parser (lucene.apache.org, queryparsersyntax): terms, "phrases", wild*cards, [a TO b], fuzzy~0.7,
 // boosts^2, AND, OR, NOT, +, - and parentheses. All clauses apply to the one field.
 type luceneParser struct {
-	t     *translator
-	field string
-	pos   rql.Pos
-	text  string
-	depth int
+	t        *translator
+	field    string
+	pos      rql.Pos
+	unparsed string
+	depth    int
 }
 
 func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query {
-	p := &luceneParser{t: t, field: field, pos: c.Text.Position(), text: strings.TrimSpace(t.matchText(c))}
-	if p.text == "" {
+	p := &luceneParser{t: t, field: field, pos: c.Text.Position(), unparsed: strings.TrimSpace(t.matchText(c))}
+	if p.unparsed == "" {
 		return inverted.None{}
 	}
 	q := p.parseClauses()
-	if p.text != "" {
+	if p.unparsed != "" {
 		p.reject("there is a ) too many")
 	}
 	return q
@@ -36,7 +36,7 @@ func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query 
 func (p *luceneParser) reject(what string) {
 	p.t.reject(p.pos, "the text of lucene() cannot be read: "+what,
 		"its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
-	p.text = ""
+	p.unparsed = ""
 }
 
 // parseClauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
@@ -48,7 +48,7 @@ func (p *luceneParser) parseClauses() inverted.Query {
 	defer func() { p.depth-- }()
 	var must, should []inverted.Query
 	afterAnd := false
-	for p.skipSpace(); p.text != "" && p.text[0] != ')'; p.skipSpace() {
+	for p.skipSpace(); p.unparsed != "" && p.unparsed[0] != ')'; p.skipSpace() {
 		switch {
 		case p.accept("AND ") || p.accept("&&"):
 			if len(should) > 0 { // the left operand becomes required
@@ -89,11 +89,11 @@ func hasPositiveClause(terms []inverted.Query) bool {
 	return false
 }
 
-func (p *luceneParser) skipSpace() { p.text = strings.TrimLeft(p.text, " \t\r\n") }
+func (p *luceneParser) skipSpace() { p.unparsed = strings.TrimLeft(p.unparsed, " \t\r\n") }
 
 func (p *luceneParser) accept(s string) bool {
-	rest, ok := strings.CutPrefix(p.text, s)
-	p.text = rest
+	rest, ok := strings.CutPrefix(p.unparsed, s)
+	p.unparsed = rest
 	return ok
 }
 
@@ -124,14 +124,14 @@ func (p *luceneParser) parseClause() (q inverted.Query) {
 // parseQuoted parses up to and including the closing quote.
 func (p *luceneParser) parseQuoted() string {
 	var words strings.Builder
-	for i := 0; i < len(p.text); i++ {
-		switch c := p.text[i]; {
+	for i := 0; i < len(p.unparsed); i++ {
+		switch c := p.unparsed[i]; {
 		case c == '"':
-			p.text = p.text[i+1:]
+			p.unparsed = p.unparsed[i+1:]
 			return words.String()
-		case c == '\\' && i+1 < len(p.text):
+		case c == '\\' && i+1 < len(p.unparsed):
 			i++
-			words.WriteByte(p.text[i])
+			words.WriteByte(p.unparsed[i])
 		default:
 			words.WriteByte(c)
 		}
@@ -142,27 +142,27 @@ func (p *luceneParser) parseQuoted() string {
 
 // parseNumberSuffix parses an operator (~ or ^) followed by a number. It returns fallback if the
 // text does not start with the operator, and 0 if no number follows it.
-func (p *luceneParser) parseNumberSuffix(sign byte, fallback float64) float64 {
-	if p.text == "" || p.text[0] != sign {
+func (p *luceneParser) parseNumberSuffix(operator byte, fallback float64) float64 {
+	if p.unparsed == "" || p.unparsed[0] != operator {
 		return fallback
 	}
 	end := 1
-	for end < len(p.text) && (p.text[end] >= '0' && p.text[end] <= '9' || p.text[end] == '.') {
+	for end < len(p.unparsed) && (p.unparsed[end] >= '0' && p.unparsed[end] <= '9' || p.unparsed[end] == '.') {
 		end++
 	}
-	n, err := strconv.ParseFloat(p.text[1:end], 64)
-	p.text = p.text[end:]
+	n, err := strconv.ParseFloat(p.unparsed[1:end], 64)
+	p.unparsed = p.unparsed[end:]
 	if err != nil && end > 1 {
-		p.reject(fmt.Sprintf("a number is needed behind %c", sign))
+		p.reject(fmt.Sprintf("a number is needed behind %c", operator))
 	}
 	return n
 }
 
 // parseRange parses "a TO b" and the closing bracket. An asterisk is an open end.
 func (p *luceneParser) parseRange(closing string, exclusive bool) inverted.Query {
-	inside, rest, ok := strings.Cut(p.text, closing)
+	inside, rest, ok := strings.Cut(p.unparsed, closing)
 	low, high, hasTo := strings.Cut(inside, " TO ")
-	if p.text = rest; !ok || !hasTo {
+	if p.unparsed = rest; !ok || !hasTo {
 		p.reject("a range is written [a TO b]")
 	}
 	r := inverted.Range{Field: p.field, LowOpen: exclusive, HighOpen: exclusive}
@@ -185,12 +185,12 @@ func (p *luceneParser) parseTerm() inverted.Query {
 	var literal, pattern strings.Builder
 	hasWildcard := false
 	i := 0
-	for ; i < len(p.text) && !strings.ContainsRune(" \t\r\n()^~\"", rune(p.text[i])); i++ {
-		switch c := p.text[i]; {
-		case c == '\\' && i+1 < len(p.text):
+	for ; i < len(p.unparsed) && !strings.ContainsRune(" \t\r\n()^~\"", rune(p.unparsed[i])); i++ {
+		switch c := p.unparsed[i]; {
+		case c == '\\' && i+1 < len(p.unparsed):
 			i++
-			literal.WriteByte(p.text[i])
-			pattern.WriteString(quoteRegexByte(p.text[i]))
+			literal.WriteByte(p.unparsed[i])
+			pattern.WriteString(quoteRegexByte(p.unparsed[i]))
 		case c == '*' || c == '?':
 			hasWildcard = true
 			pattern.WriteString(map[byte]string{'*': ".*", '?': "."}[c])
@@ -199,8 +199,8 @@ func (p *luceneParser) parseTerm() inverted.Query {
 			pattern.WriteString(quoteRegexByte(c))
 		}
 	}
-	word := p.text[:i]
-	if p.text = p.text[i:]; i == 0 {
+	word := p.unparsed[:i]
+	if p.unparsed = p.unparsed[i:]; i == 0 {
 		p.reject("a word is missing")
 	}
 	switch {
@@ -216,7 +216,7 @@ func (p *luceneParser) parseTerm() inverted.Query {
 		return m
 	case hasWildcard:
 		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.regexPattern("^"+pattern.String()+"$", p.pos)}
-	case p.text != "" && p.text[0] == '~':
+	case p.unparsed != "" && p.unparsed[0] == '~':
 		similarity := p.parseNumberSuffix('~', 0)
 		if similarity == 0 {
 			similarity = 0.5

@@ -73,9 +73,9 @@ func (b *MatchBatch) AppendRevision(dst []byte, previous, current *docstore.Docu
 	b.pair = appendRevision(append(b.pair, `,"Previous":`...), previous)
 	if b.isPassThrough() {
 		dst = append(dst, b.pair...)
-		brace := len(dst)
+		metadataBraceOffset := len(dst)
 		dst = current.AppendMetadataOnly(dst)
-		dst[brace] = ','
+		dst[metadataBraceOffset] = ','
 		return dst, Match{OK: true}, nil
 	}
 	if metadata, ok := current.Data.Root().Field(metadataName); ok {
@@ -110,7 +110,7 @@ func AppendDeleted(dst []byte, t *docstore.Tombstone) []byte {
 
 // appendRow filters and projects b.row. Only a document that produces an item adds to the includes.
 func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
-	if err := b.prepare(); err != nil {
+	if err := b.compileScriptsOnce(); err != nil {
 		return dst, false, err
 	}
 	r, includedBefore := &b.r, len(b.r.included.ids)
@@ -135,7 +135,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	return item, err == nil, err
 }
 
-func (b *MatchBatch) prepare() (err error) {
+func (b *MatchBatch) compileScriptsOnce() (err error) {
 	if b.ready {
 		return nil
 	}

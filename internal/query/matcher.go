@@ -52,7 +52,7 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 		m.cond, pl.err = condition.New(f.cond, f.scope)
 	}
 	if pl.err == nil && o.Scripts != nil {
-		pl.err = m.checkScripts(&Database{Scripts: o.Scripts}, pl.calledNames)
+		pl.err = m.checkScripts(&Database{Scripts: o.Scripts}, pl.undeclaredCalls)
 	}
 	if pl.err != nil {
 		return nil, rql.WithExcerpt(pl.err, text)
@@ -94,7 +94,7 @@ func (pl *planner) planOrderingKey(text string) (*field, error) {
 	if pl.revisions && len(f.steps) > 1 && f.steps[0].name == "Current" {
 		f.steps = f.steps[1:]
 	}
-	if f.source > 0 || len(f.steps) == 0 {
+	if f.loadNumber > 0 || len(f.steps) == 0 {
 		err := &InvalidError{
 			Pos: path.Pos, What: "the ordering key must be a field of the document itself",
 			Instead: "write a path such as Customer or ShipTo.City",
@@ -124,7 +124,7 @@ func (m *Matcher) CoversCollection(collection string) bool {
 
 // OrderingKey returns the ordering key of a document or revision, or "" if it has none. Values that
 // are equal under the = operator have the same key.
-func (m *Matcher) Key(doc *docstore.Document) string {
+func (m *Matcher) OrderingKey(doc *docstore.Document) string {
 	if m.orderingKey == nil {
 		return ""
 	}
@@ -149,7 +149,7 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 func isDocumentError(err error) bool {
 	return hasErrorType[*script.ScriptError](err) || hasErrorType[*script.LimitError](err) || hasErrorType[*script.ResultError](err) ||
 		hasErrorType[*script.EngineError](err) ||
-		!hasErrorType[*script.ParseError](err) && !hasErrorType[*ScriptsMissingError](err) && isRejection(err)
+		!hasErrorType[*script.ParseError](err) && !hasErrorType[*ScriptsMissingError](err) && isInvalidOrTooLarge(err)
 }
 
 func hasErrorType[E error](err error) bool {
@@ -157,7 +157,7 @@ func hasErrorType[E error](err error) bool {
 	return ok
 }
 
-func isRejection(err error) bool {
+func isInvalidOrTooLarge(err error) bool {
 	kind := fault.Of(err)
 	return kind == fault.Invalid || kind == fault.TooLarge
 }

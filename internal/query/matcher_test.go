@@ -307,13 +307,13 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 	wantIncluded("counters(doc.Doctor, 'likes')", `{"people/2":[null]}`, `{"people/2":["likes"]}`, "")
 
 	const entry = `{"Entries":[{"Timestamp":"2024-03-01T12:10:00.0000000Z","Tag":"watches/b","Values":[67,7],"IsRollup":false}],`
-	last := func(from string) string {
+	unclosedSeriesJSON := func(from string) string {
 		return `{"people/1":{"HeartRate":[` + entry + `"From":"2024-03-01T` + from + `:00.0000000Z","To":null,"TotalResults":1}]}`
 	}
-	wantIncluded("timeseries('@all_timeseries', last(1))", "", "", last("12:10")+"}")
+	wantIncluded("timeseries('@all_timeseries', last(1))", "", "", unclosedSeriesJSON("12:10")+"}")
 	wantIncluded("timeseries('HeartRate', last(600, 'Second'))", "", "",
-		last("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
-	wantIncluded("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
+		unclosedSeriesJSON("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
+	wantIncluded("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", unclosedSeriesJSON("12:01")+"}")
 }
 
 func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
@@ -354,9 +354,9 @@ func TestMatcher_Revisions(t *testing.T) {
 		nil, newRevision(t, 1, `"Age":1,"Boss":"users/2",`, 0), newRevision(t, 2, `"Age":2,"Boss":"users/3",`, 0), newRevision(t, 3, `"Age":2,`, 0),
 		newRevision(t, 4, ``, docstore.DeleteRevision), newRevision(t, 5, `"Age":5,`, 0),
 	}
-	run := func(rest string) (b batchOutput) {
+	run := func(queryTail string) (b batchOutput) {
 		t.Helper()
-		m := d.newMatcher(t, "from 'Users' (Revisions = true) "+rest)
+		m := d.newMatcher(t, "from 'Users' (Revisions = true) "+queryTail)
 		d.view(t, func(tx *storage.ReadTx) (err error) {
 			matches := m.Begin(t.Context(), tx, d.queryDatabase())
 			for i := 1; i < len(history) && err == nil; i++ {
@@ -370,32 +370,32 @@ func TestMatcher_Revisions(t *testing.T) {
 			return err
 		})
 		if !m.Revisions() || strings.Join(b.exceptions, "") != "" {
-			t.Errorf("%s: Revisions() = %v with exceptions %q, want true and none", rest, m.Revisions(), b.exceptions)
+			t.Errorf("%s: Revisions() = %v with exceptions %q, want true and none", queryTail, m.Revisions(), b.exceptions)
 		}
 		return b
 	}
-	all := run("as doc").items
+	allItems := run("as doc").items
 	revisionJSON := func(i int) string { return string(history[i].AppendJSON(nil)) }
 	for i, want := range []string{
 		revisionJSON(1) + `,"Previous":null`, revisionJSON(2) + `,"Previous":` + revisionJSON(1), revisionJSON(3) + `,"Previous":` + revisionJSON(2),
 		`null,"Previous":` + revisionJSON(3), revisionJSON(5) + `,"Previous":null`,
 	} {
-		if got := withoutMetadata(t, all[i]); got != `{"Current":`+want+`}` {
+		if got := withoutMetadata(t, allItems[i]); got != `{"Current":`+want+`}` {
 			t.Errorf("item %d = %s, want the revision paired with its predecessor", i, got)
 		}
 	}
-	wantItems := func(rest string, want ...string) {
+	wantItems := func(queryTail string, want ...string) {
 		t.Helper()
-		if diff := gocmp.Diff(run(rest).items, want); diff != "" {
-			t.Errorf("%s\n%s", rest, diff)
+		if diff := gocmp.Diff(run(queryTail).items, want); diff != "" {
+			t.Errorf("%s\n%s", queryTail, diff)
 		}
 	}
-	wantItems("where true", all...)
-	wantItems("as d where d.Previous != null && d.Current.Age > d.Previous.Age", all[1])
-	wantItems("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
-	wantItems("where Current = null", all[3])
+	wantItems("where true", allItems...)
+	wantItems("as d where d.Previous != null && d.Current.Age > d.Previous.Age", allItems[1])
+	wantItems("where Previous.Age != Current.Age", allItems[0], allItems[1], allItems[3], allItems[4])
+	wantItems("where Current = null", allItems[3])
 	wantItems("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31",
-		all[1:4]...)
+		allItems[1:4]...)
 	if got := withoutMetadata(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
 		t.Errorf("projection = %s, want From 1 and To 2", got)
 	}
@@ -416,7 +416,7 @@ func TestAppendDeleted(t *testing.T) {
 
 // The map pairs an OrderBy path with the expected key. The paths in the second list are invalid:
 // they are not paths at all, or do not name a field of the document itself.
-func TestMatcher_Key(t *testing.T) {
+func TestMatcher_OrderingKey(t *testing.T) {
 	doc := newRevision(t, 1, `"Customer":"Companies/1","Order":7.0,"To":{"City":"Oslo"},"None":null,"Tags":["A",1],`, 0)
 	for path, want := range map[string]string{
 		"": "", "Customer": "companies/1", "u.To.City": "oslo", "Order": "7", "None": "", "Missing.Too": "", "Tags": `["a",1]`, "@metadata.@id": "users/1",
@@ -425,7 +425,7 @@ func TestMatcher_Key(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := m.Key(doc); got != want {
+		if got := m.OrderingKey(doc); got != want {
 			t.Errorf("key %q is %q, want %q", path, got, want)
 		}
 	}

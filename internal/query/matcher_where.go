@@ -26,9 +26,9 @@ func missingAsNull(c rql.Condition) rql.Condition {
 		left, isPath := c.Left.(*rql.Path)
 		switch {
 		case isPath && c.Op == rql.Equal:
-			return equalOrMissing(left, c.Right)
+			return equalWithMissingAsNull(left, c.Right)
 		case isPath && c.Op == rql.NotEqual:
-			return &rql.Not{Pos: c.Pos, Term: equalOrMissing(left, c.Right)}
+			return &rql.Not{Pos: c.Pos, Term: equalWithMissingAsNull(left, c.Right)}
 		}
 	}
 	return c
@@ -42,7 +42,7 @@ func termsMissingAsNull(terms []rql.Condition) []rql.Condition {
 	return list
 }
 
-func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
+func equalWithMissingAsNull(left *rql.Path, right rql.Value) rql.Condition {
 	at := left.Pos
 	equal := &rql.Compare{Pos: at, Left: left, Op: rql.Equal, Right: right}
 	switch right := right.(type) {
@@ -52,7 +52,7 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 		null := &rql.NullLit{Pos: at}
 		return &rql.Or{
 			Pos: at, Terms: []rql.Condition{
-				equal, &rql.And{Pos: at, Terms: []rql.Condition{equalOrMissing(left, null), equalOrMissing(right, null)}},
+				equal, &rql.And{Pos: at, Terms: []rql.Condition{equalWithMissingAsNull(left, null), equalWithMissingAsNull(right, null)}},
 			},
 		}
 	}
@@ -83,15 +83,15 @@ func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	mayBindFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
 	for i, t := range tokens {
 		isMember := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
-		if t.Kind != javascript.Name || !t.EndsValue || isMember || seen[t.Text] || !isIdentifier(t.Text) || pl.isBound(t.Text) {
+		if t.Kind != javascript.Name || !t.EndsValue || isMember || seen[t.Text] || !isIdentifier(t.Text) || pl.isReservedOrDeclared(t.Text) {
 			continue
 		}
 		seen[t.Text] = true
 		switch called := i+1 < len(tokens) && tokens[i+1].Is("("); {
 		case !called:
 			names = append(names, t.Text)
-		case !mayBindFunctions && len(pl.calledNames) < checkedCallsMax:
-			pl.calledNames = append(pl.calledNames, rql.Script{Pos: advancePos(s.Pos, s.Text[:t.Off]), Text: t.Text})
+		case !mayBindFunctions && len(pl.undeclaredCalls) < checkedCallsMax:
+			pl.undeclaredCalls = append(pl.undeclaredCalls, rql.Script{Pos: advancePos(s.Pos, s.Text[:t.Off]), Text: t.Text})
 		}
 	}
 	return names
@@ -102,7 +102,7 @@ func (pl *planner) freeNames(s *rql.Script) (names []string) {
 var reservedNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
 	load null package private protected public static super this true try undefined`)
 
-func (pl *planner) isBound(name string) bool {
+func (pl *planner) isReservedOrDeclared(name string) bool {
 	return slices.Contains(reservedNames, name) || pl.isDeclaredName(name)
 }
 

@@ -17,23 +17,23 @@ func (p *Plan) Collection() string { return p.collection }
 // fieldMention is a document field that a query refers to. Exactly one member is set, in the form
 // that the plan uses, because converting it to a path string allocates and is rarely needed.
 type fieldMention struct {
-	indexed string
-	field   *field
-	plain   *plainField
-	filter  *rql.Path
+	indexedPath string
+	field       *field
+	plain       *plainField
+	filter      *rql.Path
 }
 
 // forEachMention calls fn for each field of the collection that the plan refers to. It does not
 // cover fields that scripts read, or fields of loaded documents.
 func (p *Plan) forEachMention(fn func(fieldMention)) {
 	if requirements := p.Requirements(); requirements != nil {
-		requirements.EachPath(func(path string) { fn(fieldMention{indexed: path}) })
+		requirements.EachPath(func(path string) { fn(fieldMention{indexedPath: path}) })
 		if len(requirements.GroupBy) > 0 { // the other clauses refer to reduce results
 			return
 		}
 	}
 	visit := func(f *field) {
-		if f != nil && f.source == 0 && len(f.steps) > 0 {
+		if f != nil && f.loadNumber == 0 && len(f.steps) > 0 {
 			fn(fieldMention{field: f})
 		}
 	}
@@ -51,7 +51,7 @@ func (p *Plan) forEachMention(fn func(fieldMention)) {
 			case *counterValue:
 				visit(&v.owner)
 			case *plainField:
-				if v.source == 0 {
+				if v.loadNumber == 0 {
 					fn(fieldMention{plain: v})
 				}
 			}
@@ -76,7 +76,7 @@ func (p *Plan) forEachMention(fn func(fieldMention)) {
 // of the document.
 func (p *Plan) mayBeSelected(f *field) bool {
 	sel := p.selection
-	return sel != nil && len(f.steps) > 0 && (sel.program != nil || sel.has(f.steps[0].name))
+	return sel != nil && len(f.steps) > 0 && (sel.program != nil || sel.hasColumn(f.steps[0].name))
 }
 
 // forEachFilterMention calls fn for each path in a filter condition.
@@ -122,7 +122,7 @@ func (p *Plan) NamesHash() uint64 {
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
 	add(p.collection)
 	p.forEachMention(func(mention fieldMention) {
-		add(mention.indexed)
+		add(mention.indexedPath)
 		switch {
 		case mention.field != nil:
 			add(mention.field.literalName)
@@ -150,7 +150,7 @@ func (p *Plan) NamesHash() uint64 {
 // fields, because the server adds some that stored documents do not have.
 func (p *Plan) Mentions() (list []schema.Mention) {
 	p.forEachMention(func(mention fieldMention) {
-		m := schema.Mention{Path: mention.indexed, Indexed: mention.indexed != ""}
+		m := schema.Mention{Path: mention.indexedPath, Indexed: mention.indexedPath != ""}
 		switch {
 		case mention.field != nil:
 			m.Path = mention.field.path()

@@ -21,7 +21,7 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
-			if t.checkBuiltIn(by); t.err != nil { // the code below relies on the arguments of built-in functions
+			if t.rejectDeclaredFunction(by); t.err != nil { // the code below relies on the arguments of built-in functions
 				return nil
 			}
 			t.orderByCall(&o, by, item.As)
@@ -40,12 +40,12 @@ var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inver
 
 // orderByCall translates an ordering by a built-in function; the default case is spatial.distance.
 // Counts and sums are sorted as numbers unless the query specifies a type.
-func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderType) {
+func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.OrderType) {
 	switch c.Name {
 	case "id":
 		t.checkID(c)
 		o.By = inverted.ByID
-		if as > rql.OrderString {
+		if sortType > rql.OrderString {
 			t.reject(c.Pos, "IDs are always sorted as strings", "leave out the type")
 		}
 	case "score":
@@ -57,14 +57,14 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderTyp
 		}
 		t.volatile = t.volatile || o.Seed == ""
 	case "key":
-		o.Field = t.aggregate(c)
+		o.Field = t.aggregateField(c)
 	case "count", "sum":
-		o.Field = t.aggregate(c)
-		if as == rql.OrderDefault {
+		o.Field = t.aggregateField(c)
+		if sortType == rql.OrderDefault {
 			o.By = inverted.ByDouble
 		}
 	case "custom":
-		if as != rql.OrderDefault {
+		if sortType != rql.OrderDefault {
 			t.reject(c.Pos, "custom() has an order of its own", "leave out the type")
 		}
 	default:

@@ -36,7 +36,7 @@ type Plan struct {
 type rowOrder uint8
 
 const (
-	orderStored rowOrder = iota // the natural order of the access path
+	orderNatural rowOrder = iota // the natural order of the access path
 	orderIDAsc
 	orderIDDesc
 )
@@ -68,8 +68,8 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
 	if pl.needsIndex(q) {
 		p.lookup = pl.planLookup(q)
 	} else {
-		p.access = pl.planWhere(q.Where)
-		p.order = pl.planOrder(q.OrderBy)
+		p.access = pl.planAccessPath(q.Where)
+		p.order = pl.planStoreOrder(q.OrderBy)
 	}
 	p.filter = pl.planFilter(q.Filter, q.FilterLimit)
 	if !hasSummaries(q.Select) {
@@ -98,7 +98,7 @@ type planner struct {
 	// of its JavaScript, and selectCalls holds the select clause's calls of declared functions.
 	declarations         []rql.Declaration
 	scripts              []*rql.Script
-	calls                []*rql.Call
+	selectCalls          []*rql.Call
 	series               map[string]*seriesPlan // declared time series that have been planned, by name
 	tagConditionCount    int                    // number of conditions on time series tags so far
 	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
@@ -108,7 +108,7 @@ type planner struct {
 	externalValues       []byte       // values from env that were bound into the plan
 	readsRelated         bool         // set by any clause that reads more than the row's document
 	revisions            bool         // see Plan.revisions
-	calledNames          []rql.Script // functions that JavaScript conditions call and the query does not declare
+	undeclaredCalls      []rql.Script // functions that JavaScript conditions call and the query does not declare
 	err                  error
 }
 
@@ -160,10 +160,10 @@ func (pl *planner) isStoreOrder(items []rql.OrderItem) bool {
 }
 
 // planStoreOrder plans an order by clause that isStoreOrder has accepted.
-func (pl *planner) planOrder(items []rql.OrderItem) rowOrder {
+func (pl *planner) planStoreOrder(items []rql.OrderItem) rowOrder {
 	switch {
 	case len(items) == 0:
-		return orderStored
+		return orderNatural
 	case items[0].Desc:
 		return orderIDDesc
 	}

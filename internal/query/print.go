@@ -77,10 +77,10 @@ func formatCondition(q inverted.Query) string {
 	case inverted.IDs:
 		return "ids " + strings.Join(q.IDs, " ")
 	}
-	return formatSearchCondition(q)
+	return formatAdvancedCondition(q)
 }
 
-func formatSearchCondition(q inverted.Query) string {
+func formatAdvancedCondition(q inverted.Query) string {
 	switch q := q.(type) {
 	case inverted.Search:
 		words := " has a word of "

@@ -19,7 +19,7 @@ type projector struct {
 	returnedNull bool           // the program that builds the whole row returned null or undefined
 	scriptArgs   []script.Value // reusable buffer for program arguments
 	host         scriptHost
-	flatBuf      []byte      // buffer for a column that is the whole row
+	wholeRowBuf  []byte      // buffer for a column that is the whole row
 	distinct     distinctSet // the rows seen by select distinct
 }
 
@@ -57,15 +57,15 @@ func (p *projector) moveTo(r *Result, row *Row) error {
 // appendColumns appends the columns as JSON properties, each followed by a comma. A column without
 // a value is null, or is omitted if the request wants its fields FromIndex.
 func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
-	if sel.metadata {
+	if sel.wantsCustomMetadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)
 	}
-	if sel.object {
+	if sel.programBuildsRow {
 		return p.appendObject(dst, sel)
 	}
-	if sel.flat {
-		text, _, err := sel.columns[0].value.append(p.flatBuf[:0], p)
-		p.flatBuf = text
+	if sel.columnIsRow {
+		text, _, err := sel.columns[0].value.append(p.wholeRowBuf[:0], p)
+		p.wholeRowBuf = text
 		return appendProperties(dst, text), err
 	}
 	for i := range sel.columns {
@@ -77,7 +77,7 @@ func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 		if dst, found, err = c.value.append(dst, p); err != nil {
 			return dst[:start], err
 		}
-		if !found && !sel.plain && p.row.Indexed && p.r.page.Fields == FromIndex {
+		if !found && !sel.isPlainObject && p.row.Indexed && p.r.page.Fields == FromIndex {
 			dst = dst[:start]
 			continue
 		}
@@ -115,20 +115,20 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 
 // document returns the row's document if loadNumber is 0, and otherwise the first document that the
 // load item with this number found (see field.loadNumber). It returns nil if there is none.
-func (p *projector) document(source int) *docstore.Document {
-	if source == 0 {
+func (p *projector) document(loadNumber int) *docstore.Document {
+	if loadNumber == 0 {
 		return &p.row.Document
 	}
-	return p.loaded[source-1].first()
+	return p.loaded[loadNumber-1].first()
 }
 
 // wholeDocument is a column that holds the row's document (0) or a loaded document, numbered like
 // field.loadNumber.
 type wholeDocument int
 
-func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if source > 0 {
-		dst, ok := p.loaded[source-1].append(dst, func(dst []byte, doc *docstore.Document) ([]byte, bool) { return doc.AppendJSON(dst), true })
+func (loadNumber wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
+	if loadNumber > 0 {
+		dst, ok := p.loaded[loadNumber-1].append(dst, func(dst []byte, doc *docstore.Document) ([]byte, bool) { return doc.AppendJSON(dst), true })
 		return dst, ok, nil
 	}
 	if !p.row.IsDocument() {

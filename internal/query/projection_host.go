@@ -41,7 +41,7 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 		h.forEachString(args, r.included.addID)
 		return script.Value{}, nil
 	case "includes.cmpxchg":
-		h.forEachString(args, r.included.addKey)
+		h.forEachString(args, r.included.addCompareExchangeKey)
 		return script.Value{}, nil
 	case "timeseries.get":
 		from, err := instantArgument(name, args, 2, timeseries.InstantMin)
@@ -54,7 +54,7 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 		}
 		return parseScriptValue(patch.SeriesEntries(r.tx, r.db.Store, text, stringArgument(args, 1), from, to))
 	case "declaredTimeSeries":
-		return h.series(args)
+		return h.callDeclaredSeries(args)
 	case "timeseries.getStats":
 		return parseScriptValue(patch.SeriesStats(r.tx, r.db.Store, text, stringArgument(args, 1)))
 	}
@@ -137,7 +137,7 @@ func (h *scriptHost) counter(function, id, name string) (script.Value, error) {
 
 // callDeclaredSeries evaluates a call to a "declare timeseries" function. args holds the name of
 // the function and then the arguments of the call; a document is passed as its ID.
-func (h *scriptHost) series(args []script.Value) (script.Value, error) {
+func (h *scriptHost) callDeclaredSeries(args []script.Value) (script.Value, error) {
 	s := h.p.r.plan.series[stringArgument(args, 0)]
 	if s == nil {
 		return script.Value{}, &script.UnavailableFunctionError{Name: "declaredTimeSeries"}

@@ -11,8 +11,8 @@ import (
 // field is a path in a select, load or include clause: the document that it starts from, and the
 // steps from there.
 type field struct {
-	source int // 0 for the row's document; n for the documents of the nth load item
-	steps  []step
+	loadNumber int // 0 for the row's document; n for the documents of the nth load item
+	steps      []step
 	// literalName is set for a quoted name that could also be a path. Clients quote both whole
 	// paths and names that contain dots, so a field with exactly this name takes precedence.
 	literalName string
@@ -50,7 +50,7 @@ func (pl *planner) stripAlias(steps []step) field {
 	}
 	for i, l := range pl.loads {
 		if steps[0].name == l.alias {
-			return field{source: i + 1, steps: steps[1:]}
+			return field{loadNumber: i + 1, steps: steps[1:]}
 		}
 	}
 	return field{steps: steps}
@@ -96,7 +96,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 		}
 		next, ok := v.Member(s.name)
 		if !ok {
-			return appendEntries(dst, v, s.name, steps[i+1:])
+			return appendKeysOrValues(dst, v, s.name, steps[i+1:])
 		}
 		v = next
 		if s.eachItem && v.Kind() == jsondoc.Array {
@@ -108,7 +108,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 
 // appendKeysOrValues appends an array of the values at steps in each key (if name is $Keys) or each
 // value ($Values) of the object v. For any other name, it appends nothing and returns false.
-func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
+func appendKeysOrValues(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
 	start := len(dst)
 	for entry := range v.KeysOrValues(name) {
 		if len(dst) == start {
@@ -192,12 +192,12 @@ func (p *projector) firstValue(f *field) (found jsondoc.Value, ok bool) {
 
 // forEachValue calls fn with each value of the field, flattening arrays, until fn returns false.
 func (p *projector) forEachValue(f *field, fn func(jsondoc.Value) bool) {
-	if f.source == 0 {
+	if f.loadNumber == 0 {
 		f.forEachValue(p.row.Document.Data.Root(), fn)
 		return
 	}
-	for i := range p.loaded[f.source-1].docs {
-		if !f.forEachValue(p.loaded[f.source-1].docs[i].Data.Root(), fn) {
+	for i := range p.loaded[f.loadNumber-1].docs {
+		if !f.forEachValue(p.loaded[f.loadNumber-1].docs[i].Data.Root(), fn) {
 			return
 		}
 	}
@@ -245,7 +245,7 @@ func (p *projector) referencedID(f *field) string {
 		v, _ := p.firstValue(f)
 		return v.Str()
 	}
-	if doc := p.document(f.source); doc != nil {
+	if doc := p.document(f.loadNumber); doc != nil {
 		return doc.ID
 	}
 	return ""

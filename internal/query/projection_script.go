@@ -37,14 +37,14 @@ func (db *Database) compile(p *program) (*script.Program, error) {
 	}
 	compiled, err := db.Scripts.Compile(p.tolerant.text.String(), script.Function)
 	if _, isParseErr := errors.AsType[*script.ParseError](err); isParseErr {
-		compiled, err = db.Scripts.Compile(p.strict.text.String(), script.Function)
-		err = p.strict.relocateError(err)
+		compiled, err = db.Scripts.Compile(p.original.text.String(), script.Function)
+		err = p.original.relocateError(err)
 	}
 	return compiled, err
 }
 
 // run runs a program on the current row and returns its result as JSON, or nil for undefined.
-func (p *projector) run(source *program, compiled *script.Program) ([]byte, error) {
+func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, error) {
 	r := p.r
 	in := script.Input{
 		Document: p.row.Document.Data, ID: p.row.Document.ID, Args: r.plan.params, ExtraArgs: p.scriptArgs[:0],
@@ -52,14 +52,14 @@ func (p *projector) run(source *program, compiled *script.Program) ([]byte, erro
 	}
 	p.host.p = p
 	for i := range p.loaded {
-		in.ExtraArgs = append(in.ExtraArgs, p.loaded[i].argument())
+		in.ExtraArgs = append(in.ExtraArgs, p.loaded[i].scriptArgument())
 	}
 	p.scriptArgs = in.ExtraArgs
 	result, err := r.runScript(compiled, in)
 	if err != nil {
-		text := &source.tolerant
+		text := &uncompiled.tolerant
 		if compiled.Source() != text.text.String() {
-			text = &source.strict
+			text = &uncompiled.original
 		}
 		return nil, text.relocateError(err)
 	}
@@ -83,7 +83,7 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 
 // scriptArgument returns the loaded document as a program argument. For an alias with [], it
 // returns the IDs, and the program loads the documents itself.
-func (l *loadedDocs) argument() script.Value {
+func (l *loadedDocs) scriptArgument() script.Value {
 	if l.array {
 		ids := []byte{'['}
 		for i := range l.docs {

@@ -12,11 +12,11 @@ func TestSelect_JavaScript(t *testing.T) {
 	d := newShopDatabase(t)
 	wantRow := func(text, want string) {
 		t.Helper()
-		head, rest, declared := strings.Cut(text, " from ")
+		declarations, rest, declared := strings.Cut(text, " from ")
 		if !declared {
-			head, rest = "", text
+			declarations, rest = "", text
 		}
-		d.wantRows(t, head+" from Orders as o where id() = 'orders/1' "+rest,
+		d.wantRows(t, declarations+" from Orders as o where id() = 'orders/1' "+rest,
 			`{"p":"x","min":5,"unused":1,"c":"companies/1","ps":["products/1",null,"products/2"]}`, want)
 	}
 	// Plain fields take the fast path and everything else runs in the engine. A missing value is

@@ -31,7 +31,7 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 	id := ""
 	if i := s.from.argument; i >= 0 && i < len(args) {
 		id = args[i].Root().Str()
-	} else if doc := p.document(s.from.source); i < 0 && doc != nil {
+	} else if doc := p.document(s.from.loadNumber); i < 0 && doc != nil {
 		id = doc.ID
 	}
 	var view timeseries.View
@@ -77,15 +77,15 @@ func (p *projector) openSeriesRange(id string, s *seriesPlan, args []jsondoc.Doc
 		return view, 0, 0, false, err
 	}
 	from, to = timeseries.InstantMin, timeseries.InstantMax
-	switch s.span.kind {
+	switch s.timeRange.kind {
 	case rql.RangeBetween:
-		if from, err = p.resolveSeriesBound(&s.span.from, args, from); err == nil {
-			to, err = p.resolveSeriesBound(&s.span.to, args, to)
+		if from, err = p.resolveSeriesBound(&s.timeRange.from, args, from); err == nil {
+			to, err = p.resolveSeriesBound(&s.timeRange.to, args, to)
 		}
 	case rql.RangeLast:
-		from = addSpan(record.End, s.span.length, false)
+		from = addSpan(record.End, s.timeRange.length, false)
 	case rql.RangeFirst:
-		to = addSpan(record.Start, s.span.length, true)
+		to = addSpan(record.Start, s.timeRange.length, true)
 	case rql.RangeAll:
 	}
 	return view, from, to, true, err

@@ -54,8 +54,8 @@ func TestSelect_TimeSeries(t *testing.T) {
 	wantSeries("from HeartRate last 20 min where Value in ($n, 60)", `{"Results":[`+entry("11:50", "a", "66,6")+`],"Count":1}`)
 	wantSeries("from HeartRate first 20 min where Timestamp > $from", `{"Results":[`+entry("10:10", "b", "61,1")+`],"Count":1}`)
 	wantSeries("from Nothing", emptyResult)
-	bucket := func(from, to, key, rest string) string {
-		return `{"From":"2024-03-01T` + from + `:00.0000000Z","To":"2024-03-01T` + to + `:00.0000000Z","Key":` + key + `,"Count":` + rest + `}`
+	bucket := func(from, to, key, countsAndMeasures string) string {
+		return `{"From":"2024-03-01T` + from + `:00.0000000Z","To":"2024-03-01T` + to + `:00.0000000Z","Key":` + key + `,"Count":` + countsAndMeasures + `}`
 	}
 	wantSeries("from HeartRate group by 1 hour select max(), count()", `{"Results":[`+bucket("09:00", "10:00", "null", `[1,1],"Max":[60,0]`)+`,`+
 		bucket("10:00", "11:00", "null", `[3,3],"Max":[63,3]`)+`,`+bucket("11:00", "12:00", "null", `[3,3],"Max":[66,6]`)+`,`+

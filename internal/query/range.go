@@ -14,8 +14,8 @@ const (
 
 // bounds holds the ends of a range as written in the query. An omitted end is nil.
 type bounds struct {
-	low, high         rql.Value
-	lowOpen, highOpen bool
+	low, high                   rql.Value
+	lowExclusive, highExclusive bool
 }
 
 func (t *translator) translateBetween(c *rql.Between) inverted.Query {
@@ -25,9 +25,9 @@ func (t *translator) translateBetween(c *rql.Between) inverted.Query {
 // rangeQuery returns a query for the values within b. Both ends must be numbers or both strings,
 // because values of different kinds are not ordered.
 func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
-	r := inverted.Range{Field: field, LowOpen: b.lowOpen, HighOpen: b.highOpen}
-	r.Low = t.bound(b.low, noLowerBound)
-	r.High = t.bound(b.high, noUpperBound)
+	r := inverted.Range{Field: field, LowOpen: b.lowExclusive, HighOpen: b.highExclusive}
+	r.Low = t.evalBound(b.low, noLowerBound)
+	r.High = t.evalBound(b.high, noUpperBound)
 	switch {
 	case r.Low == nil && r.High == nil: // an unbounded range only requires that the field exists
 		return existsQuery(field)
@@ -46,7 +46,7 @@ func kindName(v *jsondoc.Value) string {
 }
 
 // evalBound returns one end of a range, or nil if v is omitted, null, or the string noBoundText.
-func (t *translator) bound(v rql.Value, unbounded string) *jsondoc.Value {
+func (t *translator) evalBound(v rql.Value, noBoundText string) *jsondoc.Value {
 	if v == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (t *translator) bound(v rql.Value, unbounded string) *jsondoc.Value {
 	case jsondoc.Number:
 		return &value
 	case jsondoc.String:
-		if value.Str() == unbounded {
+		if value.Str() == noBoundText {
 			return nil
 		}
 		return &value

@@ -38,7 +38,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			return
 		}
 		matchIndex := -1
-		for row, err := range r.candidates() {
+		for row, err := range r.allMatches() {
 			if err != nil {
 				yield(Row{}, err)
 				return
@@ -63,7 +63,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 }
 
 // allMatches yields all matches, before the filter clause and select distinct are applied.
-func (r *Result) candidates() iter.Seq2[Row, error] {
+func (r *Result) allMatches() iter.Seq2[Row, error] {
 	if r.plan.lookup != nil {
 		return r.hits()
 	}

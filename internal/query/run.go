@@ -73,7 +73,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 		if r.Hints, err = db.Index.checkFields(p.lookup.queried); err != nil {
 			return nil, err
 		}
-		if in := p.includes; in != nil && in.groupErr != nil && db.Index.Group != nil {
+		if in := p.includes; in != nil && in.groupErr != nil && db.Index.FindReduceResult != nil {
 			return nil, in.groupErr
 		}
 		if err := r.keepDuplicatesIfStored(); err != nil {
@@ -84,7 +84,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	if err != nil {
 		return nil, fmt.Errorf("read the state of %s: %w", r.IndexName, err)
 	}
-	if r.Total, err = r.count(source.documents); err != nil {
+	if r.Total, err = r.count(source.documentCount); err != nil {
 		return nil, err
 	}
 	r.Etag = p.etag(source, r.page, db.Index)
@@ -111,7 +111,7 @@ func (r *Result) count(sourceCount int64) (int64, error) {
 	case accessAll:
 		return sourceCount, nil
 	case accessIDs:
-		if err := r.findIDs(); err != nil {
+		if err := r.readDocsByID(); err != nil {
 			return 0, fmt.Errorf("find documents of %s: %w", r.IndexName, err)
 		}
 		return int64(len(r.docsByID)), nil
@@ -124,14 +124,14 @@ func (r *Result) count(sourceCount int64) (int64, error) {
 
 // readDocsByID reads the documents for accessIDs. Without order by, they are sorted by etag, as in
 // a collection scan.
-func (r *Result) findIDs() error {
+func (r *Result) readDocsByID() error {
 	ids := r.plan.access.ids
 	switch r.plan.order {
 	case orderIDAsc:
 		ids = sortedIDs(ids, 1)
 	case orderIDDesc:
 		ids = sortedIDs(ids, -1)
-	case orderStored: // sorted below, once the etags are known
+	case orderNatural: // sorted below, once the etags are known
 	}
 	for _, id := range ids {
 		doc, ok, err := r.store.Get(r.tx, id)
@@ -142,7 +142,7 @@ func (r *Result) findIDs() error {
 			r.docsByID = append(r.docsByID, doc)
 		}
 	}
-	if r.plan.order == orderStored {
+	if r.plan.order == orderNatural {
 		slices.SortFunc(r.docsByID, func(a, b docstore.Document) int { return cmp.Compare(a.Etag, b.Etag) })
 	}
 	return nil

@@ -87,7 +87,7 @@ func (d *testDatabase) runUntilError(p *query.Plan) (step string, err error) {
 			}
 		}
 		step = "IncludedDocuments"
-		_, err = r.Includes()
+		_, err = r.IncludedDocuments()
 		return err
 	})
 	return step, err

@@ -164,7 +164,7 @@ func readOutcome(r *query.Result) (outcome, error) {
 		}
 		result.IDs = append(result.IDs, row.Document.ID)
 	}
-	included, err := r.Includes()
+	included, err := r.IncludedDocuments()
 	for _, doc := range included {
 		result.Included = append(result.Included, doc.ID)
 	}
@@ -232,7 +232,7 @@ func (q querySpec) params() string {
 
 // runNaive evaluates q by scanning every document.
 func (d *testDatabase) runNaive(q querySpec) outcome {
-	matches := q.filter(d.docs)
+	matches := q.filterAndSort(d.docs)
 	result := outcome{Total: int64(len(matches)), Index: "AllDocs"}
 	if q.source != "" {
 		result.Index = "collection/" + q.source
@@ -265,7 +265,7 @@ func (d *testDatabase) runNaive(q querySpec) outcome {
 }
 
 // filterAndSort returns the documents that match q, in the order of its result.
-func (q querySpec) filter(docs []modelDoc) []modelDoc {
+func (q querySpec) filterAndSort(docs []modelDoc) []modelDoc {
 	var out []modelDoc
 	for _, doc := range docs {
 		if q.source != "" && !strings.EqualFold(doc.collection, q.source) {

@@ -30,7 +30,7 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 	defer func() { t.Logf("%d queries", queryCount) }()
 	rapid.Check(t, func(t *rapid.T) {
 		fi := newIndexFixture(t)
-		defer fi.close(t)
+		defer fi.checkAndClose(t)
 		if rapid.IntRange(0, 299).Draw(t, "many copies if 299") == 299 {
 			// Rarely, write 400 copies of each document. The lists of rows per term (posting lists)
 			// then become bitmaps of several blocks, which use other code paths.
@@ -39,7 +39,7 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			fi.changeDocuments(t)
 			if rapid.Bool().Draw(t, "reopen") {
-				fi.close(t)
+				fi.checkAndClose(t)
 				fi.open(t)
 			}
 			for range queriesPerRound {
@@ -100,7 +100,7 @@ func allFields() []index.RequiredField {
 }
 
 // checkAndClose verifies the structure of the index, and closes its environment.
-func (fi *indexFixture) close(t rapid.TB) {
+func (fi *indexFixture) checkAndClose(t rapid.TB) {
 	t.Helper()
 	fi.view(t, func(tx storage.Tx) error {
 		for err := range inverted.Check(tx) {
@@ -125,15 +125,15 @@ func (fi *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 func (fi *indexFixture) changeDocuments(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
-		first := rapid.IntRange(1, 12).Draw(t, "id")
-		_, exists := fi.docs[documentID(first)]
+		baseID := rapid.IntRange(1, 12).Draw(t, "id")
+		_, exists := fi.docs[documentID(baseID)]
 		var doc jsondoc.Doc
 		if !exists || rapid.IntRange(0, 3).Draw(t, "delete if 3") < 3 {
 			doc = querytest.DrawDocument(t)
 		}
-		row := buildEntry(doc)
+		indexEntry := buildEntry(doc)
 		for i := range fi.copies {
-			fi.write(t, documentID(first+12*i), doc, row)
+			fi.write(t, documentID(baseID+12*i), doc, indexEntry)
 		}
 	}
 	if err := fi.env.Update(fi.w.Flush); err != nil {
@@ -144,7 +144,7 @@ func (fi *indexFixture) changeDocuments(t *rapid.T) {
 func documentID(n int) string { return "things/" + strconv.Itoa(n) }
 
 // write puts a document, or deletes it if doc is nil.
-func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
+func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, indexEntry entry.Entry) {
 	t.Helper()
 	var err error
 	if doc == nil {
@@ -152,7 +152,7 @@ func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.
 		err = fi.w.Delete(id)
 	} else {
 		fi.docs[id] = doc
-		err = fi.w.Put(id, []entry.Entry{row})
+		err = fi.w.Put(id, []entry.Entry{indexEntry})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -129,7 +129,7 @@ func isIdentifier(s string) bool {
 
 // scriptExpression returns an RQL operand as a JavaScript expression. In a program, `this` is the
 // row's document, args holds the parameters, and arguments[n] is the value of the nth load item.
-func (pl *planner) expression(v rql.Value) string {
+func (pl *planner) scriptExpression(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
 		return pl.pathExpression(v)
@@ -138,7 +138,7 @@ func (pl *planner) expression(v rql.Value) string {
 	case *rql.Call:
 		args := make([]string, len(v.Args))
 		for i, arg := range v.Args {
-			args[i] = pl.expression(arg)
+			args[i] = pl.scriptExpression(arg)
 		}
 		if v.Name == "id" && len(args) == 0 {
 			return "id(this)"
@@ -156,9 +156,9 @@ func (pl *planner) pathExpression(p *rql.Path) string {
 	f := pl.resolveField(p)
 	var w strings.Builder
 	w.WriteString("this")
-	if f.source > 0 {
+	if f.loadNumber > 0 {
 		w.Reset()
-		w.WriteString("arguments[" + string(appendNumber(nil, float64(f.source))) + "]")
+		w.WriteString("arguments[" + string(appendNumber(nil, float64(f.loadNumber))) + "]")
 	}
 	for _, s := range f.steps {
 		w.WriteString("?.[" + string(jsondoc.AppendString(nil, s.name)) + "]")

@@ -29,7 +29,7 @@ type Index struct {
 
 	// FindReduceResult returns the reduce result that a hit refers to; name is the hit's ID. It is
 	// nil unless the index is a map-reduce index.
-	Group func(name string) (jsondoc.Doc, bool, error)
+	FindReduceResult func(name string) (jsondoc.Doc, bool, error)
 }
 
 // countInIndex searches the index, records the state of the index in r, and returns the number of
@@ -179,7 +179,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 
 // loadHitDocument reads the document or the reduce result that a hit names.
 func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err error) {
-	if group := r.db.Index.Group; group != nil {
+	if group := r.db.Index.FindReduceResult; group != nil {
 		d.Data, ok, err = group(id)
 		return d, ok, err
 	}

@@ -281,14 +281,14 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 	if written := etag(); deleted == first || written == deleted || written == first {
 		t.Errorf("got the etags %d, %d and %d, want three different ones", first, deleted, written)
 	}
-	stored := etag()
+	beforeReindex := etag()
 	// only the index changes, as when it catches up with an earlier write
-	if d.index(t, "b", jsondoc.Doc{}); etag() == stored {
-		t.Errorf("the etag is still %d after the index changed", stored)
+	if d.index(t, "b", jsondoc.Doc{}); etag() == beforeReindex {
+		t.Errorf("the etag is still %d after the index changed", beforeReindex)
 	}
 }
 
-func TestRun_MoreLikeThis(t *testing.T) {
+func TestRun_MoreLikeThisAndLucenePhrases(t *testing.T) {
 	d := newIndexedDatabase(t)
 	d.write(t, "a", `{"body":"cats and dogs chase cats"}`)
 	d.write(t, "b", `{"body":"my dogs sleep"}`)

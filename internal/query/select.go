@@ -9,14 +9,14 @@ import (
 
 // selection is the plan of a select clause. A nil selection returns rows unchanged.
 type selection struct {
-	distinct     bool
-	readsRelated bool // reads more than the row's document: counters, time series or other documents
-	columns      []column
-	plain        bool     // see planPlainObject; never reads the index's stored fields
-	program      *program // computes the whole row, or the columns that call declared functions
-	object       bool     // a result that is not an object goes into columns[0], if any
-	metadata     bool     // "select @metadata" adds the document's custom metadata to the row
-	flat         bool     // the only column is a time series, whose result becomes the row
+	distinct            bool
+	readsRelated        bool // reads more than the row's document: counters, time series or other documents
+	columns             []column
+	isPlainObject       bool     // see planPlainObject; never reads the index's stored fields
+	program             *program // computes the whole row, or the columns that call declared functions
+	programBuildsRow    bool     // a result that is not an object goes into columns[0], if any
+	wantsCustomMetadata bool     // "select @metadata" adds the document's custom metadata to the row
+	columnIsRow         bool     // the only column is a time series, whose result becomes the row
 }
 
 // column is one property of a projected row.
@@ -52,7 +52,7 @@ func (pl *planner) planSelect(s *rql.Select) *selection {
 	}
 	pl.planCalls(sel, s.Items)
 	if len(sel.columns) == 1 && s.Items[0].Alias == "" {
-		_, sel.flat = sel.columns[0].value.(*seriesCall)
+		_, sel.columnIsRow = sel.columns[0].value.(*seriesCall)
 	}
 	sel.readsRelated = pl.readsRelated
 	return sel
@@ -63,7 +63,7 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	if item.Alias != "" {
 		name = item.Alias
 	}
-	if sel.has(name) && item.Alias == "" { // "select c.Name, e.Name" yields Name and e.Name
+	if sel.hasColumn(name) && item.Alias == "" { // "select c.Name, e.Name" yields Name and e.Name
 		if path, ok := item.Value.(*rql.Path); ok {
 			name = path.Text()
 		}
@@ -71,10 +71,10 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	switch {
 	case pl.err != nil:
 		return
-	case sel.has(name):
+	case sel.hasColumn(name):
 		pl.reject(item.Pos, "a second column "+quote(name), "rename one of them with as")
 	case name == metadataName && isWholeMetadata(value):
-		sel.metadata = true
+		sel.wantsCustomMetadata = true
 		return
 	case name == metadataName:
 		pl.reject(item.Pos, "@metadata is reserved and cannot be a column name", "rename the column with as")
@@ -84,14 +84,14 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 
 func isWholeMetadata(v columnValue) bool {
 	f, ok := v.(*field)
-	return ok && f.source == 0 && f.isMetadata() && len(f.steps) == 1
+	return ok && f.loadNumber == 0 && f.isMetadata() && len(f.steps) == 1
 }
 
 // SeriesFields returns the names of the columns that hold time series results. Clients need them in
 // the response.
 func (r *Result) SeriesFields() []string {
 	var names []string
-	if sel := r.plan.selection; sel != nil && !sel.flat {
+	if sel := r.plan.selection; sel != nil && !sel.columnIsRow {
 		for i := range sel.columns {
 			if _, ok := sel.columns[i].value.(*seriesCall); ok {
 				names = append(names, sel.columns[i].name)
@@ -101,7 +101,7 @@ func (r *Result) SeriesFields() []string {
 	return names
 }
 
-func (sel *selection) has(name string) bool {
+func (sel *selection) hasColumn(name string) bool {
 	for i := range sel.columns {
 		if sel.columns[i].name == name {
 			return true
@@ -113,7 +113,7 @@ func (sel *selection) has(name string) bool {
 // planColumn returns the value and the default name of a column.
 func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name string) {
 	if pl.groupTranslator != nil {
-		return pl.groupTranslator.column(item.Value)
+		return pl.groupTranslator.groupColumn(item.Value)
 	}
 	switch v := item.Value.(type) {
 	case *rql.Path:
@@ -132,7 +132,7 @@ func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name str
 func (pl *planner) fieldColumn(p *rql.Path) (value columnValue, name string) {
 	f := pl.resolveField(p)
 	if len(f.steps) == 0 {
-		return wholeDocument(f.source), p.Text()
+		return wholeDocument(f.loadNumber), p.Text()
 	}
 	return &f, f.text()
 }
@@ -145,7 +145,7 @@ func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 		}
 		path, _ := c.Args[0].(*rql.Path)
 		if f := pl.resolveField(path); len(f.steps) == 0 {
-			return documentID(f.source), rql.FormatValue(c)
+			return documentID(f.loadNumber), rql.FormatValue(c)
 		}
 		pl.reject(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
 	case "counter":
@@ -161,8 +161,8 @@ func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 	if d.TimeSeries != nil {
 		return pl.planSeriesCall(c, d), c.Name
 	}
-	pl.calls = append(pl.calls, c)
-	return scriptColumn(len(pl.calls) - 1), c.Name
+	pl.selectCalls = append(pl.selectCalls, c)
+	return scriptColumn(len(pl.selectCalls) - 1), c.Name
 }
 
 // constant is the JSON text of a value that is the same for every row.

@@ -12,8 +12,8 @@ func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst
 // documentID is the column id(). Its value selects the document, like field.loadNumber.
 type documentID int
 
-func (source documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(int(source))
+func (loadNumber documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
+	doc := p.document(int(loadNumber))
 	if doc == nil || doc.ID == "" {
 		return dst, false, nil
 	}

@@ -13,10 +13,10 @@ import (
 // form.
 func (pl *planner) planPlainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
-	sel := &selection{plain: true}
+	sel := &selection{isPlainObject: true}
 	for rest.skipSpace(); rest != ""; rest.skipSpace() {
 		name, ok := rest.key()
-		if !ok || name == "__proto__" || sel.has(name) || !rest.accept(':') {
+		if !ok || name == "__proto__" || sel.hasColumn(name) || !rest.accept(':') {
 			return nil
 		}
 		f, ok := pl.resolvePlainField(rest.path())
@@ -28,7 +28,7 @@ func (pl *planner) planPlainObject(text string) *selection {
 			return nil
 		}
 	}
-	if len(sel.columns) == 0 || sel.has(metadataName) {
+	if len(sel.columns) == 0 || sel.hasColumn(metadataName) {
 		return nil
 	}
 	return sel
@@ -39,29 +39,29 @@ func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
 	}
-	f := &plainField{names: names[1:], source: -1}
+	f := &plainField{names: names[1:], loadNumber: -1}
 	if names[0] == pl.alias {
-		f.source = 0
+		f.loadNumber = 0
 	}
 	for i, l := range pl.loads {
 		if l.alias == names[0] && !l.array {
-			f.source = i + 1
+			f.loadNumber = i + 1
 		}
 	}
 	// in JavaScript, strings and arrays have a length property too
-	return f, f.source >= 0 && !slices.Contains(f.names, "length")
+	return f, f.loadNumber >= 0 && !slices.Contains(f.names, "length")
 }
 
 // plainField is a document field with JavaScript semantics: its path passes only through objects,
 // never through arrays.
 type plainField struct {
 	// the document that has the field; see field.loadNumber
-	source int
-	names  []string
+	loadNumber int
+	names      []string
 }
 
 func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(f.source)
+	doc := p.document(f.loadNumber)
 	if doc == nil {
 		return dst, false, nil
 	}

@@ -10,14 +10,14 @@ import (
 // program is JavaScript from the query that runs once per row. It has two variants. The tolerant
 // one is rewritten so that a path through a missing field yields undefined instead of an error. The
 // original one is the unchanged text, and is used if the tolerant one does not compile.
-type program struct{ tolerant, strict scriptText }
+type program struct{ tolerant, original scriptText }
 
 // buildProgram assembles a program from the bindings of the query's aliases and parameters, its
 // declared functions, and the code that addBody adds.
 func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *program {
 	p := &program{}
 	for _, tolerant := range [...]bool{true, false} {
-		t := &p.strict
+		t := &p.original
 		if tolerant {
 			t = &p.tolerant
 		}
@@ -100,7 +100,7 @@ func (pl *planner) planObject(s *rql.Script) *selection {
 	if sel := pl.planPlainObject(s.Text); sel != nil {
 		return sel
 	}
-	return &selection{object: true, program: pl.buildProgram(func(t *scriptText, tolerant bool) {
+	return &selection{programBuildsRow: true, program: pl.buildProgram(func(t *scriptText, tolerant bool) {
 		t.add("return (")
 		t.addScript(s, tolerant)
 		t.add("\n)")
@@ -138,16 +138,16 @@ func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {
 // planCalls builds the program for the columns that call declared functions. If such a call is the
 // only column, has no alias and returns an object, that object becomes the row itself.
 func (pl *planner) planCalls(sel *selection, items []rql.SelectItem) {
-	if len(pl.calls) == 0 {
+	if len(pl.selectCalls) == 0 {
 		return
 	}
-	values := make([]string, len(pl.calls))
-	for i, c := range pl.calls {
-		values[i] = pl.expression(c)
+	values := make([]string, len(pl.selectCalls))
+	for i, c := range pl.selectCalls {
+		values[i] = pl.scriptExpression(c)
 	}
-	sel.object = len(items) == 1 && items[0].Alias == ""
+	sel.programBuildsRow = len(items) == 1 && items[0].Alias == ""
 	body := "return [" + strings.Join(values, ",") + "]"
-	if sel.object {
+	if sel.programBuildsRow {
 		body = "return " + values[0]
 	}
 	sel.program = pl.buildProgram(func(t *scriptText, _ bool) { t.add(body) })

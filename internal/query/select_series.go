@@ -16,13 +16,13 @@ import (
 // seriesPlan is the plan of a query over one time series: the body of timeseries(…) or declare
 // timeseries.
 type seriesPlan struct {
-	from     seriesSource
-	name     string
-	span     seriesSpan
-	loadsTag bool // the query has a "load Tag as alias" clause
-	where    seriesPredicate
-	query    timeseries.Query
-	raw      bool // return the raw entries, without aggregation
+	from      seriesSource
+	name      string
+	timeRange seriesRange
+	loadsTag  bool // the query has a "load Tag as alias" clause
+	where     seriesPredicate
+	query     timeseries.Query
+	raw       bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
 	groupBy []step
@@ -32,12 +32,12 @@ type seriesPlan struct {
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of
 // a declared time series.
 type seriesSource struct {
-	source   int // see field.loadNumber; used if argument is -1
-	argument int // index of the argument; -1 for none
+	loadNumber int // see field.loadNumber; used if argument is -1
+	argument   int // index of the argument; -1 for none
 }
 
 // seriesRange is the part of the series that is read.
-type seriesSpan struct {
+type seriesRange struct {
 	kind     rql.RangeKind
 	from, to seriesBound
 	length   rql.Span
@@ -56,10 +56,10 @@ func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	pl.readsRelated = true
 	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0, loadsTag: t.TagAlias != ""}
 	pl.resolveSeriesSource(t.Source, params, s)
-	s.span = seriesSpan{kind: t.Range.Kind, length: t.Range.Span}
+	s.timeRange = seriesRange{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {
-		s.span.from = pl.planSeriesBound(t.Range.From, params, timeseries.InstantMin)
-		s.span.to = pl.planSeriesBound(t.Range.To, params, timeseries.InstantMax)
+		s.timeRange.from = pl.planSeriesBound(t.Range.From, params, timeseries.InstantMin)
+		s.timeRange.to = pl.planSeriesBound(t.Range.To, params, timeseries.InstantMax)
 	}
 	s.where = pl.planSeriesWhere(t.Where, t.TagAlias)
 	s.query.Scale = 1
@@ -67,7 +67,7 @@ func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 		s.query.Scale, _ = t.Scale.Float64()
 	}
 	if t.Offset != nil {
-		s.offset = pl.seriesOffset(t.Offset)
+		s.offset = pl.evalUTCOffset(t.Offset)
 	}
 	pl.planSeriesGroup(t, s)
 	s.query.Measures = seriesMeasures(t)
@@ -94,7 +94,7 @@ func (pl *planner) resolveSeriesSource(p *rql.Path, params []string, s *seriesPl
 		}
 	}
 	if f := pl.stripAlias([]step{{name: owner}}); len(f.steps) == 0 {
-		s.from.source = f.source
+		s.from.loadNumber = f.loadNumber
 		return
 	}
 	pl.reject(p.Pos, quote(owner)+" is no alias here",
@@ -148,7 +148,7 @@ func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeser
 }
 
 // evalUTCOffset parses a UTC offset such as '03:00' or '-05:30:00'.
-func (pl *planner) seriesOffset(v rql.Value) timeseries.Instant {
+func (pl *planner) evalUTCOffset(v rql.Value) timeseries.Instant {
 	text := pl.stringOperand(v).text
 	bare, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
 	if strings.Count(bare, ":") == 1 {
@@ -202,9 +202,9 @@ func seriesFrame(s rql.Span) timeseries.Frame {
 
 // addSpan moves an instant by span: to a later time if forward is set, and to an earlier time
 // otherwise. The result is limited to the range of a timeseries.Instant.
-func addSpan(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
-	frame := seriesFrame(s)
-	if after {
+func addSpan(at timeseries.Instant, span rql.Span, forward bool) timeseries.Instant {
+	frame := seriesFrame(span)
+	if forward {
 		frame.Millis, frame.Months = -frame.Millis, -frame.Months
 	}
 	if frame.Months != 0 {

@@ -20,9 +20,9 @@ func (pl *planner) planSeriesWhere(c rql.Condition, tagAlias string) seriesPredi
 	case nil:
 		return nil
 	case *rql.And:
-		return combinePredicates(pl.seriesTerms(c.Terms, tagAlias), true)
+		return combinePredicates(pl.planSeriesTerms(c.Terms, tagAlias), true)
 	case *rql.Or:
-		return combinePredicates(pl.seriesTerms(c.Terms, tagAlias), false)
+		return combinePredicates(pl.planSeriesTerms(c.Terms, tagAlias), false)
 	case *rql.Not:
 		term := pl.planSeriesWhere(c.Term, tagAlias)
 		return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
@@ -61,7 +61,7 @@ func (pl *planner) planSeriesWhere(c rql.Condition, tagAlias string) seriesPredi
 
 const seriesFieldsHint = "there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
 
-func (pl *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
+func (pl *planner) planSeriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
 	predicates := make([]seriesPredicate, len(terms))
 	for i, t := range terms {
 		predicates[i] = pl.planSeriesWhere(t, tagAlias)
@@ -71,14 +71,14 @@ func (pl *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesP
 
 // combinePredicates returns the conjunction of predicates if requireAll is set, and their
 // disjunction otherwise.
-func combinePredicates(predicates []seriesPredicate, all bool) seriesPredicate {
+func combinePredicates(predicates []seriesPredicate, requireAll bool) seriesPredicate {
 	return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
 		for _, predicate := range predicates {
-			if ok, err := predicate(sr, e); err != nil || ok != all {
+			if ok, err := predicate(sr, e); err != nil || ok != requireAll {
 				return ok, err
 			}
 		}
-		return all, nil
+		return requireAll, nil
 	}
 }
 

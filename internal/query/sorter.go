@@ -50,11 +50,11 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 	if _, err := compileSorter(engine, name, code); err != nil {
 		return err
 	}
-	probe := compiledSorter{engine: engine, name: name}
-	if err := probe.compile("return typeof (\n", asExpression(code), "\n) === 'function'", script.Function); err != nil {
+	typeCheck := compiledSorter{engine: engine, name: name}
+	if err := typeCheck.compile("return typeof (\n", asExpression(code), "\n) === 'function'", script.Function); err != nil {
 		return err
 	}
-	text, err := probe.run(func(p *script.Program, in script.Input) (script.Result, error) { return engine.Run(ctx, p, in) }, script.Input{})
+	text, err := typeCheck.run(func(p *script.Program, in script.Input) (script.Result, error) { return engine.Run(ctx, p, in) }, script.Input{})
 	if err == nil && string(text) != "true" {
 		err = &SorterCodeError{name, errors.New("this is not a function: " + sorterHint)}
 	}
@@ -79,21 +79,21 @@ type compiledSorter struct {
 	program *script.Program
 }
 
-func (s *compiledSorter) compile(before, code, after string, kind script.Kind) (err error) {
+func (s *compiledSorter) compile(prefix, code, suffix string, kind script.Kind) (err error) {
 	if s.engine == nil {
 		return &ScriptsMissingError{}
 	}
-	s.text.add(before)
+	s.text.add(prefix)
 	s.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
-	s.text.add(after)
+	s.text.add(suffix)
 	if s.program, err = s.engine.Compile(s.text.text.String(), kind); err != nil {
 		return &SorterCodeError{s.name, s.text.relocateError(err)}
 	}
 	return nil
 }
 
-func (s *compiledSorter) run(run func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
-	result, err := run(s.program, in)
+func (s *compiledSorter) run(runProgram func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
+	result, err := runProgram(s.program, in)
 	if err != nil {
 		return nil, &SorterCodeError{s.name, s.text.relocateError(err)}
 	}
@@ -113,7 +113,7 @@ func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 		code, ok = t.env.Sorter(name)
 	}
 	if !ok {
-		t.fail(&SorterError{c.Args[1].Position(), name})
+		t.fail(&UnknownSorterError{c.Args[1].Position(), name})
 		return
 	}
 	if t.sorters == nil {

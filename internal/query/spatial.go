@@ -28,29 +28,29 @@ func (t *translator) translateSpatial(c *rql.Spatial) inverted.Query {
 	case "spatial.circle":
 		q.Radius = t.evalNumber(args[0], "a radius from 0", 0, math.MaxFloat64)
 		args = args[1:]
-		q.Unit = t.distanceUnit(args[2:])
+		q.Unit = t.evalDistanceUnit(args[2:])
 	case "spatial.wkt":
-		q.WKT, q.Unit = t.wkt(args[0]), t.distanceUnit(args[1:])
+		q.WKT, q.Unit = t.evalWKT(args[0]), t.evalDistanceUnit(args[1:])
 		return q
 	}
-	q.Latitude, q.Longitude = t.coordinates(args)
+	q.Latitude, q.Longitude = t.evalCoordinates(args)
 	return q
 }
 
 // evalCoordinates reads a point. Auto-indexes use geographic coordinates; an index that the query
 // names may use a Cartesian plane, whose coordinates are not limited to degrees.
-func (t *translator) coordinates(args []rql.Value) (latitude, longitude float64) {
+func (t *translator) evalCoordinates(args []rql.Value) (latitude, longitude float64) {
 	if t.requirements == nil {
 		return t.evalNumber(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.evalNumber(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
 	}
 	return t.evalNumber(args[0], "a latitude from -90 to 90", -90, 90), t.evalNumber(args[1], "a longitude from -180 to 180", -180, 180)
 }
 
-func (t *translator) distanceUnit(args []rql.Value) inverted.Unit {
-	if len(args) == 0 {
+func (t *translator) evalDistanceUnit(optionalArgs []rql.Value) inverted.Unit {
+	if len(optionalArgs) == 0 {
 		return inverted.UnitOfField
 	}
-	text, given := t.evalText(args[0])
+	text, given := t.evalText(optionalArgs[0])
 	switch strings.ToLower(text) {
 	case "miles":
 		return inverted.Miles
@@ -58,14 +58,14 @@ func (t *translator) distanceUnit(args []rql.Value) inverted.Unit {
 		return inverted.Kilometers
 	}
 	if given {
-		t.reject(args[0].Position(), fmt.Sprintf("%q is no unit", text), "the units are 'Kilometers' and 'Miles'")
+		t.reject(optionalArgs[0].Position(), fmt.Sprintf("%q is no unit", text), "the units are 'Kilometers' and 'Miles'")
 	}
 	return inverted.UnitOfField
 }
 
 // evalWKT reads a shape in WKT (well-known text). A rectangle may also be written as "minX minY
 // maxX maxY", which becomes ENVELOPE(minX,maxX,maxY,minY).
-func (t *translator) wkt(v rql.Value) string {
+func (t *translator) evalWKT(v rql.Value) string {
 	text, _ := t.evalText(v)
 	if sides := strings.Fields(text); len(sides) == 4 && isNumber(sides[0]) {
 		text = "ENVELOPE(" + sides[0] + "," + sides[2] + "," + sides[3] + "," + sides[1] + ")"
@@ -121,15 +121,15 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	}
 	switch args := shape.Args; shape.Name {
 	case "spatial.point":
-		o.Latitude, o.Longitude = t.coordinates(args)
+		o.Latitude, o.Longitude = t.evalCoordinates(args)
 	case "spatial.circle":
-		o.Latitude, o.Longitude = t.coordinates(args[1:])
-		o.Miles = t.distanceUnit(args[3:]) == inverted.Miles
+		o.Latitude, o.Longitude = t.evalCoordinates(args[1:])
+		o.Miles = t.evalDistanceUnit(args[3:]) == inverted.Miles
 	default:
-		if s, err := geo.Parse(t.wkt(args[0])); err == nil {
+		if s, err := geo.Parse(t.evalWKT(args[0])); err == nil {
 			o.Longitude, o.Latitude = s.Center().X, s.Center().Y
 		}
-		o.Miles = t.distanceUnit(args[1:]) == inverted.Miles
+		o.Miles = t.evalDistanceUnit(args[1:]) == inverted.Miles
 	}
 	if len(c.Args) > 2 && !t.evalValue(c.Args[2]).IsNull() {
 		o.RoundTo = t.evalNumber(c.Args[2], "a distance from 0", 0, math.MaxFloat64)

@@ -33,7 +33,7 @@ func (pl *planner) evalValue(v rql.Value) jsondoc.Value {
 		pl.reject(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
 			"put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
 	case *rql.Call:
-		return pl.callValue(v)
+		return pl.evalCall(v)
 	}
 	return jsondoc.Value{}
 }
@@ -106,13 +106,13 @@ func mustParse(text string) jsondoc.Value {
 
 // evalCall evaluates a function call on the right side of an operator. A missing compare-exchange
 // value is null. Other results are added to pl.externalValues, so that they affect the etag.
-func (pl *planner) callValue(c *rql.Call) jsondoc.Value {
+func (pl *planner) evalCall(c *rql.Call) jsondoc.Value {
 	switch c.Name {
 	case "cmpxchg":
 	case "now":
-		return pl.timeValue(c, pl.env.Now)
+		return pl.evalTimeCall(c, pl.env.Now)
 	case "today":
-		return pl.timeValue(c, pl.env.Now.UTC().Truncate(24*time.Hour))
+		return pl.evalTimeCall(c, pl.env.Now.UTC().Truncate(24*time.Hour))
 	default:
 		pl.reject(c.Pos, c.Name+"() is a field: put it on the left side of the operator", "a condition compares a field with a value")
 		return jsondoc.Value{}
@@ -140,8 +140,8 @@ func (pl *planner) callValue(c *rql.Call) jsondoc.Value {
 }
 
 // evalTimeCall formats instant as a date of a document, or returns a part, as for now().Year.
-func (pl *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
-	value := stringValue(string(timestamp.Append(nil, at)))
+func (pl *planner) evalTimeCall(c *rql.Call, instant time.Time) jsondoc.Value {
+	value := stringValue(string(timestamp.Append(nil, instant)))
 	for _, s := range c.Member {
 		part, ok := value.Member(s.Name)
 		if !ok {

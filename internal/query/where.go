@@ -69,7 +69,7 @@ func (t *translator) translateAdvancedCondition(c rql.Condition) inverted.Query 
 	case *rql.MoreLikeThis:
 		return t.translateMoreLikeThis(c)
 	case *rql.Test:
-		t.checkBuiltIn(c.Call)
+		t.rejectDeclaredFunction(c.Call)
 	default:
 		name, _, _ := strings.Cut(rql.FormatCondition(c), "(")
 		t.reject(c.Position(), name+"() is not supported in index queries", "")
@@ -100,9 +100,9 @@ func (t *translator) translateCompare(c *rql.Compare) inverted.Query {
 	case rql.NotEqual:
 		return notEqualQuery(field, t.equalQuery(field, t.evalValue(c.Right)))
 	case rql.Greater, rql.GreaterOrEqual:
-		return t.rangeQuery(field, bounds{low: c.Right, lowOpen: c.Op == rql.Greater})
+		return t.rangeQuery(field, bounds{low: c.Right, lowExclusive: c.Op == rql.Greater})
 	default:
-		return t.rangeQuery(field, bounds{high: c.Right, highOpen: c.Op == rql.Less})
+		return t.rangeQuery(field, bounds{high: c.Right, highExclusive: c.Op == rql.Less})
 	}
 }
 

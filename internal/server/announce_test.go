@@ -12,7 +12,7 @@ import (
 )
 
 // A single node that is opened with a new URL has that URL in its state when Open returns.
-func TestOpen_AnnouncesItsAddress(t *testing.T) {
+func TestOpen_AnnouncesItsURL(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	for _, url := range []string{"http://a:1", "http://a:2"} {

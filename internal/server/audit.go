@@ -67,7 +67,7 @@ type diskAwareAnchors struct {
 // concurrent checkDiskSpace.
 func (a diskAwareAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
 	if old, _ := a.Load(); old.First == next.First {
-		if err := a.server.probeDiskSpace(a.server.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
+		if err := a.server.tryAllocate(a.server.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
 			return err
 		}
 	}

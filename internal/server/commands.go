@@ -76,7 +76,7 @@ func (s *Server) checkDiskSpace(name string) error {
 		// database may be placed on another node.
 		return nil
 	}
-	if err := s.probeDiskSpace(s.layout.spaceCheck()); errors.Is(err, vfs.ErrNoSpace) {
+	if err := s.tryAllocate(s.layout.spaceCheck()); errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: fmt.Errorf("create database %q: %w", name, err)}
 	}
 	return nil // any other error is reported when the database is opened
@@ -84,12 +84,12 @@ func (s *Server) checkDiskSpace(name string) error {
 
 // tryAllocate allocates a temporary file with the size of a new database at the given path, and
 // removes it again. If the disk has no space for the file, the error matches vfs.ErrNoSpace.
-func (s *Server) probeDiskSpace(name string) error {
-	f, err := s.fs.Open(name, vfs.Write|vfs.Create)
+func (s *Server) tryAllocate(file string) error {
+	f, err := s.fs.Open(file, vfs.Write|vfs.Create)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Allocate(0, replica.InitialBytes), f.Close(), s.fs.Remove(name))
+	return errors.Join(f.Allocate(0, replica.InitialBytes), f.Close(), s.fs.Remove(file))
 }
 
 // hasEnabledReplica reports whether the named database is enabled and has a replica on the node

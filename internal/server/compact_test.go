@@ -21,10 +21,10 @@ import (
 
 // putHiLo stores one document, the HiLo document Raven/Hilo/<idPrefix>, by allocating a range of
 // IDs with that prefix.
-func putHiLo(t *testing.T, db *database.DB, tag string) {
+func putHiLo(t *testing.T, db *database.DB, idPrefix string) {
 	t.Helper()
 	cmd := &database.NextHiLo{}
-	cmd.In.Tag = tag
+	cmd.In.Tag = idPrefix
 	if err := db.Do(t.Context(), cmd); err != nil {
 		t.Fatal(err)
 	}
@@ -41,25 +41,25 @@ func countDocuments(t *testing.T, s *server.Server, name string) int64 {
 
 // pausedCompaction is a compaction that blocks at its first progress report until finish is called.
 type pausedCompaction struct {
-	started, resume chan struct{}
-	once            sync.Once
-	err             error
-	result          storage.CompactionResult
-	ended           chan struct{}
+	paused, resume chan struct{}
+	once           sync.Once
+	err            error
+	result         storage.CompactionResult
+	ended          chan struct{}
 }
 
 // startCompaction starts to compact the named database, and returns when the compaction has paused
 // or ended.
 func startCompaction(ctx context.Context, s *server.Server, name string) *pausedCompaction {
-	c := &pausedCompaction{started: make(chan struct{}), resume: make(chan struct{}), ended: make(chan struct{})}
+	c := &pausedCompaction{paused: make(chan struct{}), resume: make(chan struct{}), ended: make(chan struct{})}
 	go func() {
 		defer close(c.ended)
 		c.result, c.err = s.Compact(ctx, name, func(database.CompactionProgress) {
-			c.once.Do(func() { close(c.started); <-c.resume })
+			c.once.Do(func() { close(c.paused); <-c.resume })
 		})
 	}()
 	select {
-	case <-c.started:
+	case <-c.paused:
 	case <-c.ended:
 	}
 	return c
@@ -225,8 +225,8 @@ func TestCompact_KeepsDatabaseEncrypted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const text = "onlyinclear"
-	putHiLo(t, mustDatabase(t, s, "Shop"), text)
+	const plaintext = "onlyinclear"
+	putHiLo(t, mustDatabase(t, s, "Shop"), plaintext)
 	if _, err := s.Compact(t.Context(), "Shop", nil); err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func TestCompact_KeepsDatabaseEncrypted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(strings.ToLower(string(content)), text) {
+		if strings.Contains(strings.ToLower(string(content)), plaintext) {
 			t.Errorf("%s contains plaintext", name)
 		}
 	}

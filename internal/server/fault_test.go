@@ -73,7 +73,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 }
 
 // After the Raft log has failed, no more commands are committed, but open databases keep working.
-func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
+func TestServer_FailedRaftLogDoesNotAffectOpenDatabases(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	var failing atomic.Bool
@@ -99,7 +99,7 @@ func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 }
 
-func TestOpen_FailsOnADamagedLog(t *testing.T) {
+func TestOpen_FailsOnADamagedRaftLog(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := mustOpen(t, testOptions(disk))

@@ -9,7 +9,7 @@ import (
 // newFeedFollower returns the feed.Follower of the open replica. It tracks the saved positions of
 // the subscriptions and ETL tasks in the replica's change feed, regardless of which nodes own these
 // tasks, so that this replica can take over any of them quickly.
-func (r *localReplica) newFollower(s *Server) *feed.Follower {
+func (r *localReplica) newFeedFollower(s *Server) *feed.Follower {
 	tasks := func() (list []feed.Task, changed <-chan struct{}, ok bool) {
 		st, changed := s.cluster.Changed()
 		d, ok := st.Database(r.Record.Name)

@@ -17,7 +17,7 @@ import (
 // Three documents are written between the second and the third sample, and a worker acknowledges
 // two of them before the fifth. The expected samples of the subscription are pairs of the number of
 // delivered documents and the lag.
-func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
+func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := monitoredOptions(&fakeMeminfo{available: 400})

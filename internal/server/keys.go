@@ -87,17 +87,19 @@ func (s *Server) checkEncryption(ctx context.Context, name string, record json.R
 }
 
 // tlsContextKey is the key of the context value that WithTLS sets.
-type overTLSKey struct{}
+type tlsContextKey struct{}
 
 // WithTLS marks ctx as the context of a request that arrived over TLS, and may therefore carry
 // encryption keys.
-func WithTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
+func WithTLS(ctx context.Context) context.Context {
+	return context.WithValue(ctx, tlsContextKey{}, true)
+}
 
 // checkKeyTransport checks that the request of ctx and its response may carry keys. They may if
 // WithTLS has marked ctx, if the server has no address without TLS, or if the settings allow
 // encryption without TLS. Otherwise checkKeyTransport returns an *UnsecuredError.
 func (s *Server) checkKeyTransport(ctx context.Context) error {
-	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.AllowWithoutTLS {
+	if ctx.Value(tlsContextKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.AllowWithoutTLS {
 		return &UnsecuredError{HasTLS: s.config.Secured()}
 	}
 	return nil

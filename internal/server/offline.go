@@ -18,7 +18,7 @@ import (
 // the database changes, for example because the database is deleted.
 type offlineWork struct {
 	name    string
-	reason  error // the error that Server.Database returns while the work runs
+	busyErr error // the error that Server.Database returns while the work runs
 	run     func(ctx context.Context, o database.Options) error
 	cancel  context.CancelFunc
 	done    chan error // receives the result once; capacity 1
@@ -33,11 +33,11 @@ type offlineWork struct {
 // *state.RestoringError, a *replica.ServerClosedError, or the busyErr of other offline work that is
 // running on the database.
 func (s *Server) runOffline(
-	ctx context.Context, name string, reason error, run func(ctx context.Context, o database.Options) error,
+	ctx context.Context, name string, busyErr error, run func(ctx context.Context, o database.Options) error,
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}
+	w := &offlineWork{name: name, busyErr: busyErr, cancel: cancel, done: make(chan error, 1)}
 	w.run = func(replicaCtx context.Context, o database.Options) error {
 		defer context.AfterFunc(replicaCtx, cancel)() // cancel the work when the server closes
 		return run(ctx, o)
@@ -81,7 +81,7 @@ func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 	case record.IsRestoring():
 		return &state.RestoringError{Name: record.Name}
 	case r != nil && r.offline != nil && !r.hasEnded():
-		return r.offline.reason
+		return r.offline.busyErr
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 // start, so that callers get w.busyErr immediately.
 func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWork) *localReplica {
 	r := newLocalReplica(record, prev)
-	r.offline, r.err = w, w.reason
+	r.offline, r.err = w, w.busyErr
 	close(r.settled)
 	return r
 }

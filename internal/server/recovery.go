@@ -18,7 +18,7 @@ import (
 //
 // It returns a *DataDirInUseError if a server is using the directory, and otherwise the errors of
 // cluster.Recover.
-func RecoverCluster(o cluster.Options, commit bool) (plan cluster.Recovery, err error) {
+func RecoverCluster(o cluster.Options, commit bool) (plan cluster.RecoveryPlan, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {
 		return plan, &cluster.RecoveryError{Reason: fmt.Sprintf("%s is not the data directory of a server", o.Dir)}

@@ -53,7 +53,7 @@ type localReplica struct {
 	backups       *backups.Replica
 	ongoing       atomic.Pointer[ongoing.Replica]
 	monitor       *monitor.Replica
-	feeds         *feed.Follower
+	feedFollower  *feed.Follower
 
 	codeEtag atomic.Uint64 // CodeEtag of the last applied cluster state
 	configMu sync.Mutex    // serializes applyRecord
@@ -209,7 +209,7 @@ func (r *localReplica) closeOnce() error {
 	}
 	r.ongoing.Load().Close()
 	r.Links.Close()
-	r.feeds.Close()
+	r.feedFollower.Close()
 	r.subscriptions.Close()
 	r.Jobs.Close()
 	r.backups.Close()
@@ -269,7 +269,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.monitor = s.monitor.NewReplica(&r.Replica, r.subscriptions.Sample)
 	r.Jobs = r.newJobs(s)
 	r.loadConsumedEtag(s)
-	r.feeds = r.newFollower(s)
+	r.feedFollower = r.newFeedFollower(s)
 }
 
 // openDatabase opens the database, with its key if it is encrypted.

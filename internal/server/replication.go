@@ -29,7 +29,7 @@ func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 
 // sendAttachmentContent handles a connection on which another replica of a database requests the
 // content of an attachment.
-func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
+func (s *Server) sendAttachmentContent(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {
 		return // the peer is not waiting for a response
@@ -48,7 +48,7 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 
 // stageAttachment handles a connection on which another replica announces an attachment that it is
 // about to attach. This node then stages the attachment, that is, fetches its content in advance.
-func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
+func (s *Server) stageAttachment(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {
 		return

@@ -15,9 +15,9 @@ func (s *Server) Security() *security.Service { return s.security }
 // clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node,
 // the network uses mutual TLS and comes with an authenticator. If the node is not secured, or
 // plainNetwork is nil, clusterNetwork returns plainNetwork and no authenticator.
-func (s *Server) clusterNetwork(plain transport.Network, peers *security.Peers) (transport.Network, transport.Authenticator) {
-	if plain == nil || !s.config.Secured() {
-		return plain, nil
+func (s *Server) clusterNetwork(plainNetwork transport.Network, peers *security.Peers) (transport.Network, transport.Authenticator) {
+	if plainNetwork == nil || !s.config.Secured() {
+		return plainNetwork, nil
 	}
 	return peers, peers
 }

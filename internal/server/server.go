@@ -141,7 +141,7 @@ type Server struct {
 
 	ctx     context.Context    //nolint:containedctx // Close cancels it to stop background work
 	closing <-chan struct{}    // closed when Close begins
-	stop    context.CancelFunc // cancels ctx, which stops the goroutines in loops and replicaWork
+	cancel  context.CancelFunc // cancels ctx, which stops the goroutines in loops and replicaWork
 	loops   sync.WaitGroup     // the background loops of the server and its services
 	// replicaWork tracks the goroutines that work on individual replicas.
 	replicaWork sync.WaitGroup
@@ -179,8 +179,8 @@ func Open(o Options) (*Server, error) {
 	s.pageMemory = secret.NewArena(secret.Options{})
 	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Now: o.Now})
 	s.executor = executor.New(executor.Options{Node: s, Now: o.Now})
-	ctx, stop := context.WithCancel(context.Background())
-	s.ctx, s.closing, s.stop = ctx, ctx.Done(), stop
+	ctx, cancel := context.WithCancel(context.Background())
+	s.ctx, s.closing, s.cancel = ctx, ctx.Done(), cancel
 	streamsCtx, beginStop := context.WithCancel(ctx)
 	s.stopping, s.beginStop = streamsCtx.Done(), beginStop
 	s.close = sync.OnceValue(s.shutDown)
@@ -277,7 +277,7 @@ func (s *Server) lockDataDir() error {
 func (s *Server) Close() error { return s.close() }
 
 func (s *Server) shutDown() error {
-	s.stop()
+	s.cancel()
 	s.operations.Close()
 	s.loops.Wait()
 	s.replicaWork.Wait()

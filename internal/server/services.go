@@ -133,8 +133,8 @@ func (s *Server) peerServices() map[string]transport.Service {
 	}
 	return map[string]transport.Service{
 		replication.ChangesService: {Run: s.receiveChanges, FromCopies: true},
-		replication.ContentService: {Run: s.sendContent, ToCopies: true},
-		replication.StagingService: {Run: s.receiveStaging},
+		replication.ContentService: {Run: s.sendAttachmentContent, ToCopies: true},
+		replication.StagingService: {Run: s.stageAttachment},
 		positionService:            {Run: s.sendPosition},
 		keyService:                 {Run: s.sendKey},
 

@@ -117,7 +117,7 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 		Name: r.Record.Name, DatabaseID: r.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign,
 	}
 	if change.RestartFrom != "" {
-		if cmd.Restart, err = r.Jobs.Restart(t, change.RestartFrom); err != nil {
+		if cmd.Restart, err = r.Jobs.ProgressForRestart(t, change.RestartFrom); err != nil {
 			return cluster.Result{}, err
 		}
 	}

@@ -124,7 +124,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	db := mustCreate(t, s, "db")
 	var mu sync.Mutex // guards the variables below
 	var history []committedTx
-	var newest uint64
+	var highestAcked uint64
 	conflicts := 0
 	var wg sync.WaitGroup
 	for n := range sessions {
@@ -132,7 +132,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(n), 7))
 			for round := range rounds {
 				mu.Lock()
-				after := newest
+				startedAfter := highestAcked
 				mu.Unlock()
 				ids := []string{"a", "b", "c", "d"}
 				random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
@@ -153,7 +153,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 				mu.Lock()
 				switch {
 				case err == nil:
-					history, newest = append(history, committedTx{index: index, startedAfter: after, read: sess.read, written: written}), max(newest, index)
+					history, highestAcked = append(history, committedTx{index: index, startedAfter: startedAfter, read: sess.read, written: written}), max(highestAcked, index)
 				case fault.Of(err) == fault.Conflict:
 					conflicts++
 				default:
@@ -257,7 +257,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 		return acked
 	}
 	// expectedDocuments returns the expected documents after the first n writes.
-	wantDocuments := func(n int) string {
+	expectedDocuments := func(n int) string {
 		if n == 0 {
 			return "map[]"
 		}
@@ -272,34 +272,34 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	if n := runWorkload(baseline); n != 2*steps {
 		t.Fatalf("the run without a power cut stopped after %d writes", n)
 	}
-	images, unacknowledged := 0, 0
+	crashImages, unacknowledged := 0, 0
 	for op := 0; op < baseline.OpCount(); op += stride {
 		disk := memfs.New(memfs.DieAtOp(op))
 		acked := runWorkload(disk)
 		for _, mode := range memfs.CrashModes() {
-			images++
-			name := fmt.Sprintf("op %d, %v, %d writes acknowledged", op, mode, acked)
+			crashImages++
+			label := fmt.Sprintf("op %d, %v, %d writes acknowledged", op, mode, acked)
 			s, err := server.Open(testOptions(disk.AfterCrash(mode, uint64(op)), settings...))
 			if err != nil {
-				t.Fatalf("%s: %v", name, err)
+				t.Fatalf("%s: %v", label, err)
 			}
 			db, err := s.Database(t.Context(), "db")
 			switch {
 			case errors.As(err, new(*state.DatabaseMissingError)) && acked == 0:
 			case err != nil:
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: %v", label, err)
 			default:
-				if got := fmt.Sprint(documentBodies(t, db)); got != wantDocuments(acked) && got != wantDocuments(acked+1) {
-					t.Errorf("%s: found %s, want %s or %s", name, got, wantDocuments(acked), wantDocuments(acked+1))
-				} else if got != wantDocuments(acked) && acked%2 == 0 {
+				if got := fmt.Sprint(documentBodies(t, db)); got != expectedDocuments(acked) && got != expectedDocuments(acked+1) {
+					t.Errorf("%s: found %s, want %s or %s", label, got, expectedDocuments(acked), expectedDocuments(acked+1))
+				} else if got != expectedDocuments(acked) && acked%2 == 0 {
 					unacknowledged++
 				}
-				retryLastTransaction(t, s, name, acked)
+				retryLastTransaction(t, s, label, acked)
 			}
 			mustClose(t, s)
 		}
 	}
-	t.Logf("%d crash images, %d of them with an unacknowledged transaction", images, unacknowledged)
+	t.Logf("%d crash images, %d of them with an unacknowledged transaction", crashImages, unacknowledged)
 	if unacknowledged == 0 {
 		t.Error("no power cut fell between a commit and its acknowledgment")
 	}
@@ -308,7 +308,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 // retryLastTransaction sends the request ID of the last acknowledged transaction again, with
 // different documents, and checks that this changes nothing. acked is the number of acknowledged
 // writes in the workload of checkPowerCuts.
-func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int) {
+func retryLastTransaction(t *testing.T, s *server.Server, label string, acked int) {
 	t.Helper()
 	if acked == 0 {
 		return
@@ -320,11 +320,11 @@ func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int
 		_, err = sess.save(t.Context(), fmt.Sprint("r", (acked+1)/2), func(string) string { return `{"again":true}` })
 	}
 	if after := fmt.Sprint(documentBodies(t, db)); err != nil || before != after {
-		t.Errorf("%s: after repeating the last request: got %s, want %s: %v", name, after, before, err)
+		t.Errorf("%s: after repeating the last request: got %s, want %s: %v", label, after, before, err)
 	}
 }
 
-func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
+func TestTransactions_AreAppliedWhenTheDatabaseReopens(t *testing.T) {
 	t.Parallel()
 	t.Run("unencrypted", func(t *testing.T) {
 		s := mustOpen(t, testOptions(memfs.New()))

@@ -66,7 +66,7 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	if got := get(t, old, "a"); got != "0" {
 		t.Errorf("a reader sees %q, want the durable value 0", got)
 	}
-	gate.Open <- nil
+	gate.Release <- nil
 	must(t, <-done)
 	if got := getLatest(t, env, "a"); got != "1" {
 		t.Errorf("after the first commit a reader sees %q, want 1", got)

@@ -210,7 +210,7 @@ func (b *backupFixture) wantRestored(disk vfs.FS, records int) {
 
 // checkRestore restores the chain and the given number of log records to a new disk, and checks the
 // result.
-func (b *backupFixture) restore(records int) {
+func (b *backupFixture) checkRestore(records int) {
 	b.t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	must(b.t, b.assemble(disk, records))
@@ -220,7 +220,7 @@ func (b *backupFixture) restore(records int) {
 // Each of three rounds adds an export and restores to the end of its tail. It then ships more of
 // the log, across restarts and power cuts, and restores to a random commit in that log. The length
 // of the mode's name only serves to give each page mode its own seeds.
-func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
+func TestExport_ChainAndLogRestoreToChosenCommit(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {
 		seeds = 1
@@ -233,7 +233,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 				for range 3 {
 					b.export()
 					tailRecords := len(b.log)
-					b.restore(tailRecords)
+					b.checkRestore(tailRecords)
 					for range 3 {
 						b.write(b.random.IntN(8))
 						if b.random.IntN(2) == 0 {
@@ -241,7 +241,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 						}
 						b.shipLog()
 					}
-					b.restore(tailRecords + b.random.IntN(len(b.log)-tailRecords+1))
+					b.checkRestore(tailRecords + b.random.IntN(len(b.log)-tailRecords+1))
 				}
 			})
 		}

@@ -21,10 +21,10 @@ type buffer struct {
 	firstSnapshot uint64  // number of the first snapshot that contains this version
 	owner         ownerID // the transaction that may modify the buffer in place
 
-	prevData []byte // until commit: the previous version, or nil for a new page
-	hash     uint64 // during recovery: the page hash from its last journal record
-	encoded  span   // until commit: its change in changeSet.preEncoded; empty if none or outdated
-	freed    bool   // until commit: the same transaction has since freed the page
+	prevData   []byte // until commit: the previous version, or nil for a new page
+	hash       uint64 // during recovery: the page hash from its last journal record
+	preEncoded span   // until commit: its change in changeSet.preEncoded; empty if none or outdated
+	freed      bool   // until commit: the same transaction has since freed the page
 }
 
 func (b *buffer) pages() int { return len(b.data) / pageBytes }

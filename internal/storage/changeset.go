@@ -21,8 +21,8 @@ type changeSet struct {
 	encoded bool
 	frames  frameCache // pages that the transaction read from the data file
 
-	preEncoded []byte // page changes encoded ahead of the commit; see preEncodeRecent
-	prepared   int    // index of the first element of dirty that preEncodeRecent has not seen
+	preEncoded    []byte // page changes encoded ahead of the commit; see preEncodeRecent
+	preEncodeNext int    // index of the first element of dirty that preEncodeRecent has not seen
 }
 
 type freedRun struct {
@@ -59,11 +59,11 @@ func (c *changeSet) encode() {
 				b.no, b.pages(), page.Number(b.data), page.RunLen(b.data))
 		}
 		from := len(c.payload)
-		if b.encoded.bytes == 0 {
+		if b.preEncoded.bytes == 0 {
 			c.payload = b.appendChange(c.payload)
 			continue
 		}
-		c.payload = append(c.payload, preEncoded[b.encoded.offset:b.encoded.offset+b.encoded.bytes]...)
+		c.payload = append(c.payload, preEncoded[b.preEncoded.offset:b.preEncoded.offset+b.preEncoded.bytes]...)
 		if invariant.Enabled {
 			current := b.appendChange(nil)
 			invariant.Assert(bytes.Equal(current, c.payload[from:]), "page %d was modified without Copy after its change was encoded", b.no)
@@ -76,10 +76,10 @@ func (c *changeSet) encode() {
 // the index in c.dirty at which that half starts. The caller must call wait before it accesses any
 // buffer from that index on. For a small or encrypted set, it returns len(c.dirty) and nil.
 func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
-	if len(c.dirty)-c.prepared < parallelPagesMin() || c.isEncrypted() {
+	if len(c.dirty)-c.preEncodeNext < parallelPagesMin() || c.isEncrypted() {
 		return len(c.dirty), nil
 	}
-	from = c.prepared + (len(c.dirty)-c.prepared)/2
+	from = c.preEncodeNext + (len(c.dirty)-c.preEncodeNext)/2
 	half := c.dirty[from:]
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -131,15 +131,15 @@ func preEncodePagesMin() int {
 
 // preEncodeRecent encodes the page versions created since it last ran, ahead of the commit. If such
 // a page is modified again, the commit encodes it again.
-func (c *changeSet) prepare() {
-	if len(c.dirty)-c.prepared < preEncodePagesMin() {
+func (c *changeSet) preEncodeRecent() {
+	if len(c.dirty)-c.preEncodeNext < preEncodePagesMin() {
 		return
 	}
 	if c.preEncoded == nil {
 		c.preEncoded = make([]byte, 0, preEncodeBytesMax)
 	}
-	for ; c.prepared < len(c.dirty); c.prepared++ {
-		b := c.dirty[c.prepared]
+	for ; c.preEncodeNext < len(c.dirty); c.preEncodeNext++ {
+		b := c.dirty[c.preEncodeNext]
 		if b.freed {
 			continue
 		}
@@ -153,7 +153,7 @@ func (c *changeSet) prepare() {
 func (c *changeSet) preEncode(b *buffer) {
 	at := len(c.preEncoded)
 	c.preEncoded = b.appendChange(c.preEncoded)
-	b.encoded = span{at, len(c.preEncoded) - at}
+	b.preEncoded = span{at, len(c.preEncoded) - at}
 }
 
 // preEncodeBytesMax limits what preEncodeRecent encodes, to the changes of a few hundred pages.
@@ -204,7 +204,7 @@ func (c *changeSet) reset() {
 	}
 	clear(c.dirty)
 	c.dirty, c.freed, c.payload, c.bytes, c.encoded = c.dirty[:0], c.freed[:0], c.payload[:0], 0, false
-	c.preEncoded, c.prepared = c.preEncoded[:0], 0
+	c.preEncoded, c.preEncodeNext = c.preEncoded[:0], 0
 	if cap(c.dirty) > retainedCapMax || cap(c.freed) > retainedCapMax || max(cap(c.payload), cap(c.preEncoded)) > retainedCapMax*pageBytes/16 {
 		c.dirty, c.freed, c.payload, c.preEncoded = nil, nil, nil, nil
 	}

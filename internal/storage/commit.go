@@ -57,7 +57,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	if err := prev.Wait(); err != nil && !mutation.Is(mutation.BuildOnFailed) {
 		return nil, err
 	}
-	if err := w.allocate(); err != nil {
+	if err := w.reserveDiskSpace(); err != nil {
 		return nil, err
 	}
 	if prev != nil {

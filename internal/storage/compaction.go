@@ -120,7 +120,7 @@ func (c *Compaction) Seal(stop func() error) error {
 	}
 	opts := c.targetOptions()
 	// Remove the spare journals, so that the next log does not start in a large file.
-	if err := journal.RemoveSpares(c.journalFiles()); err != nil {
+	if err := journal.RemoveSpares(c.targetJournalDir()); err != nil {
 		return err
 	}
 	target, err := Open(opts)
@@ -135,7 +135,7 @@ func (c *Compaction) Seal(stop func() error) error {
 	if err := c.closeTarget(); err != nil {
 		return err
 	}
-	if err := c.trim(pages); err != nil {
+	if err := c.shrinkTarget(pages); err != nil {
 		return err
 	}
 	c.sealed = true
@@ -198,16 +198,16 @@ func (s stoppableReader) Release(mark int) {
 	}
 }
 
-func (c *Compaction) journalFiles() (vfs.FS, string) {
+func (c *Compaction) targetJournalDir() (vfs.FS, string) {
 	opts := c.targetOptions()
 	return opts.FS, opts.journalDir()
 }
 
 // shrinkTarget truncates the copy's data file to the given number of pages, removes spare journals
 // and image files, which are only needed for writing, and syncs the directories.
-func (c *Compaction) trim(pages int64) error {
+func (c *Compaction) shrinkTarget(pages int64) error {
 	opts := c.targetOptions()
-	if err := journal.RemoveSpares(c.journalFiles()); err != nil {
+	if err := journal.RemoveSpares(c.targetJournalDir()); err != nil {
 		return err
 	}
 	if err := removeImages(&opts); err != nil {

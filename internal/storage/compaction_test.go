@@ -210,7 +210,7 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 
 // No file may move before the marker is durable, and the marker is removed only after the moves are
 // durable.
-func TestCompaction_OrderOfOperations(t *testing.T) {
+func TestCompaction_MovesFilesOnlyWhileMarkerIsDurable(t *testing.T) {
 	disk := memfs.New()
 	fillFragmented(t, disk, 10, 1)
 	_, err := compact(smallBatchOptions(disk), treeParts())

@@ -187,13 +187,13 @@ func (c *copier) copyBatch(p Part) (done bool, err error) {
 		return false, err
 	}
 	c.progress.Bytes = int64(c.to.chain.current.Load().nextPage) * pageBytes
-	return done, c.maybeFlush(size)
+	return done, c.flushAndSyncIfDue(size)
 }
 
 // flushAndSyncIfDue flushes and syncs the copy periodically, so that memory and journals do not
 // grow with its size.
-func (c *copier) maybeFlush(committed int64) error {
-	c.unsynced += committed
+func (c *copier) flushAndSyncIfDue(committedBytes int64) error {
+	c.unsynced += committedBytes
 	if c.unsynced < c.to.opts.MaxUnflushedBytes/copySyncDivisor {
 		return nil
 	}

@@ -247,7 +247,7 @@ func (h *history) checkRecovery(t *testing.T, name string, crashed *memfs.FS, op
 		}
 		if i == 0 {
 			first = digest
-			coverage.record(env, allowed, digest)
+			coverage.countRecovery(env, allowed, digest)
 		} else if digest != first {
 			t.Fatalf("%s: the second recovery found another state", name)
 		}
@@ -264,15 +264,15 @@ func (h *history) checkRecovery(t *testing.T, name string, crashed *memfs.FS, op
 
 // recoveryOptions returns the options for opening crashed. If n is a multiple of 3, they allow so
 // little memory that recovery has to spill pages to the data file.
-func recoveryOptions(crashed *memfs.FS, op int) storage.Options {
+func recoveryOptions(crashed *memfs.FS, n int) storage.Options {
 	opts := storagetest.Options(crashed)
-	if op%3 == 0 {
+	if n%3 == 0 {
 		opts.MaxUnflushedBytes = 128 << 10
 	}
 	return opts
 }
 
-func (c *crashCoverage) record(env *storage.Env, allowed []uint64, digest uint64) {
+func (c *crashCoverage) countRecovery(env *storage.Env, allowed []uint64, digest uint64) {
 	if env.Stats().RecoveredRecords > 0 {
 		c.replayed++
 	}

@@ -30,7 +30,7 @@ type damageTarget struct {
 // damageTargetKinds lists the kinds of environments. Some are captured during a compaction:
 // "marked" after the swap marker was written but before any file was moved, and "moving" between
 // the moves.
-var damageTargets = []struct {
+var damageTargetKinds = []struct {
 	kind      string
 	algorithm crypt.Algorithm
 	reached   func(disk *memfs.FS) bool // reports whether the compaction is at that step; nil for no compaction
@@ -60,7 +60,7 @@ func isMidSwap(disk *memfs.FS) bool {
 // the kinds.
 func newDamageTarget(t *testing.T, number uint64) damageTarget {
 	t.Helper()
-	kind := damageTargets[number%uint64(len(damageTargets))]
+	kind := damageTargetKinds[number%uint64(len(damageTargetKinds))]
 	target := damageTarget{kind: kind.kind, algorithm: kind.algorithm}
 	disk := memfs.New()
 	opts := target.options(disk)
@@ -68,7 +68,7 @@ func newDamageTarget(t *testing.T, number uint64) damageTarget {
 	if kind.reached != nil {
 		target.compact(t, kind.reached)
 	}
-	target.close(opts)
+	target.releaseMemory(opts)
 	return target
 }
 
@@ -81,7 +81,7 @@ func (d *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
 	opts.MaxUnflushedBytes = 16 << 20
 	_, err := compact(opts, storagetest.Parts())
 	must(t, err)
-	d.close(opts)
+	d.releaseMemory(opts)
 	d.digests = d.digests[len(d.digests)-1:] // the copy has only the last state
 	for op := range disk.OpCount() {
 		if d.disk = disk.CrashAt(op, memfs.AllWritten, 0); reached(d.disk) {
@@ -100,7 +100,7 @@ func (d *damageTarget) options(disk vfs.FS) storage.Options {
 
 // releaseMemory releases the memory that opts uses for encryption. The environment must be closed
 // first.
-func (*damageTarget) close(opts storage.Options) {
+func (*damageTarget) releaseMemory(opts storage.Options) {
 	if opts.Encryption != nil {
 		opts.Encryption.Memory.Close()
 	}
@@ -118,7 +118,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		faults = 600
 	}
 	faults = envInt("ROOKERY_DAMAGE_FAULTS", faults)
-	perTarget := min(200, faults/len(damageTargets))
+	perTarget := min(200, faults/len(damageTargetKinds))
 	random := rand.New(rand.NewPCG(11, uint64(envInt("ROOKERY_DAMAGE_SEED", 12))))
 	byKind, byFile := map[string]int{}, map[string]int{}
 	var target damageTarget
@@ -277,7 +277,7 @@ func reduceOffset(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n
 func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, damage injectedDamage) (outcome string) {
 	t.Helper()
 	opts := d.options(disk)
-	defer d.close(opts)
+	defer d.releaseMemory(opts)
 	env, err := storage.Open(opts)
 	if err != nil {
 		wantCorrupt(t, "open", err)

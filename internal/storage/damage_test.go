@@ -160,7 +160,7 @@ func TestOpen_DetectsMissingDataFile(t *testing.T) {
 	}
 }
 
-func TestOpen_IgnoreInvalidJournalOption(t *testing.T) {
+func TestOpen_IgnoreInvalidJournalDropsLaterCommits(t *testing.T) {
 	disk, digests := crashedDisk(t, 6)
 	journals, err := disk.List(storagetest.Dir + "/journals")
 	must(t, err)

@@ -128,7 +128,7 @@ func (d *dataFile) put(b *buffer) error {
 	} else {
 		page.Seal(d.sealed[offset:])
 	}
-	if last := len(d.runs) - 1; last >= 0 && d.runs[last].end() == b.no && offset-d.runs[last].from < runBytesMax {
+	if last := len(d.runs) - 1; last >= 0 && d.runs[last].end() == b.no && offset-d.runs[last].from < dataWriteBytesMax {
 		d.runs[last].to = len(d.sealed)
 	} else {
 		d.runs = append(d.runs, sealedRun{no: b.no, from: offset, to: len(d.sealed)})
@@ -165,7 +165,7 @@ func (d *dataFile) batchBytesMax() int {
 	case d.crypto != nil:
 		return doublewrite.BatchBytesMax
 	}
-	return runBytesMax
+	return dataWriteBytesMax
 }
 
 // writeBatch writes the pages that put has batched. An encrypted page that is torn by a power cut

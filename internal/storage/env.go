@@ -37,7 +37,7 @@ type Env struct {
 	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
 	writing, committing writeStatus
-	lastOwner           ownerID
+	lastOwnerID         ownerID
 	closed              bool
 
 	filesClosed, unlocked atomic.Bool // the last steps of Close; see unlockIfUnused

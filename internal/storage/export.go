@@ -123,23 +123,23 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 		if len(pages) == 0 && x.next-from >= exportWindowBytes/pageBytes {
 			return x.next, nil, nil
 		}
-		p, span, err := x.nextRun()
+		p, pageCount, err := x.nextRun()
 		include := p != nil && TxID(page.Tx(p)) > since
 		switch {
-		case len(pages) > 0 && (err != nil || !include || span > 1):
+		case len(pages) > 0 && (err != nil || !include || pageCount > 1):
 			return no, pages, nil // the next call reads this page again
 		case err != nil:
 			return 0, nil, err
 		case include && len(pages) == 0:
 			no = x.next
 		}
-		if x.next += span; !include {
+		if x.next += pageCount; !include {
 			continue
 		}
 		if mutation.Is(mutation.TruncateRun) {
 			p = p[:pageBytes]
 		}
-		if pages = append(pages, p...); span > 1 || len(pages)+pageBytes > cap(buf) {
+		if pages = append(pages, p...); pageCount > 1 || len(pages)+pageBytes > cap(buf) {
 			break
 		}
 	}
@@ -160,7 +160,7 @@ func (e *Env) checkUsable() error {
 
 // nextRun returns the verified page or overflow run at x.next, or nil if it need not be copied, and
 // the number of pages to advance by.
-func (x *Export) nextRun() (p []byte, span PageNo, err error) {
+func (x *Export) nextRun() (p []byte, pageCount PageNo, err error) {
 	no := x.next
 	if x.bitmap.no != bitmapPageNo(no) {
 		if err := x.withFlushPaused(func() error { return x.readBitmap(no) }); err != nil {
@@ -178,8 +178,8 @@ func (x *Export) nextRun() (p []byte, span PageNo, err error) {
 	} else if _, isCorrupt := errors.AsType[*CorruptError](err); !isCorrupt {
 		return nil, 0, err
 	}
-	err = x.withFlushPaused(func() (err error) { p, span, err = x.recheck(no); return err })
-	return p, span, err
+	err = x.withFlushPaused(func() (err error) { p, pageCount, err = x.recheck(no); return err })
+	return p, pageCount, err
 }
 
 // read returns the page or overflow run at no, without verifying it. If the window does not contain

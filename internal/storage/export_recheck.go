@@ -39,7 +39,7 @@ func (x *Export) withFlushPaused(fn func() error) error {
 }
 
 // recheck is like nextRun, for a page that failed verification. Flushes must be paused.
-func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
+func (x *Export) recheck(no PageNo) (p []byte, pageCount PageNo, err error) {
 	if err := x.readBitmap(no); err != nil || x.bitmap.isFree(no) {
 		return nil, 1, err
 	}
@@ -51,32 +51,32 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 	if !isCorrupt {
 		return p, PageNo(len(p) / pageBytes), err
 	}
-	owner, err := x.readExtent(x.section.no) // usually the page belongs to the section that the scan is in
-	if err == nil && !owner.contains(no) {
-		owner, err = x.findOwner(no)
+	container, err := x.readExtent(x.section.no) // usually the page belongs to the section that the scan is in
+	if err == nil && !container.contains(no) {
+		container, err = x.findContainer(no)
 	}
 	switch {
 	case err != nil:
 		return nil, 0, err
-	case !owner.contains(no):
+	case !container.contains(no):
 		return nil, 0, corruptPage(no, fmt.Errorf("it is in use: %w", corruptErr.Err))
-	case no <= owner.no+owner.created:
-		return nil, 0, corruptPage(no, fmt.Errorf("it is in use by the section at page %d: %w", owner.no, corruptErr.Err))
+	case no <= container.no+container.created:
+		return nil, 0, corruptPage(no, fmt.Errorf("it is in use by the section at page %d: %w", container.no, corruptErr.Err))
 	}
-	return nil, owner.no + owner.pages - no, nil
+	return nil, container.no + container.pages - no, nil
 }
 
 // findContainer returns the overflow run or section that starts before page no and contains it, or
 // an empty extent. The uninitialized pages of a section may hold anything, even the header of a
 // freed section, so if a candidate is itself inside another extent, the outer extent is returned.
-func (x *Export) findOwner(no PageNo) (extent, error) {
+func (x *Export) findContainer(no PageNo) (extent, error) {
 	for start := no - 1; start > x.bitmap.no && !x.bitmap.isFree(start); start-- {
 		candidate, err := x.readExtent(start)
 		if err != nil {
 			return extent{}, err
 		}
 		if candidate.contains(no) {
-			outer, err := x.findOwner(start)
+			outer, err := x.findContainer(start)
 			if !outer.contains(start) {
 				return candidate, err
 			}

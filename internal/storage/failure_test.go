@@ -51,7 +51,7 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 
 // A failed background sync of the journal directory may have lost a journal's directory entry, and
 // a later successful sync does not prove otherwise.
-func TestPrepareJournal_FailureIsPermanent(t *testing.T) {
+func TestPrepareJournal_FailedDirectorySyncIsPermanent(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))

@@ -31,8 +31,8 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 	var pending pendingCommit
 	for i := range commits {
 		p, err := w.CommitAsync(env)
-		if failedErr := pending.wait(digests); failedErr != nil {
-			return env, checkSameError(failedErr, err)
+		if commitErr := pending.wait(digests); commitErr != nil {
+			return env, checkSameError(commitErr, err)
 		}
 		if err != nil {
 			return env, err
@@ -61,8 +61,8 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 		}
 		if i == commits/2 {
 			err := env.Close()
-			if failedErr := pending.wait(digests); failedErr != nil || err != nil {
-				return nil, errors.Join(failedErr, err)
+			if commitErr := pending.wait(digests); commitErr != nil || err != nil {
+				return nil, errors.Join(commitErr, err)
 			}
 			if env, err = storage.Open(opts); err != nil {
 				return nil, err
@@ -93,11 +93,11 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 
 // checkSameError returns commitErr, the error of a failed commit, after checking that the commit
 // that built on it failed with the same error, which is passed as nextErr.
-func checkSameError(failedErr, next error) error {
-	if next == nil || !errors.Is(next, failedErr) {
-		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failedErr, next) //nolint:errorlint // the error is only printed
+func checkSameError(commitErr, nextErr error) error {
+	if nextErr == nil || !errors.Is(nextErr, commitErr) {
+		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", commitErr, nextErr) //nolint:errorlint // the error is only printed
 	}
-	return failedErr
+	return commitErr
 }
 
 // TestFault_AnySingleOperationMayFail runs runScript with several seeds, and makes each of its file

@@ -65,7 +65,7 @@ func (e *Env) flushPaced(paced bool) error {
 	}
 	started, writtenBefore := e.opts.Now(), e.data.written
 	op := e.io.Begin(iometrics.Flush, dataName, snap.tableBytes)
-	e.data.imageSpaceLow = e.data.imageSpaceLow && !e.data.crypto.images.HasSpace()
+	e.data.imageSpaceLow = e.data.imageSpaceLow && !e.data.crypto.images.TryReserveSpace()
 	spaceWasLow := e.data.imageSpaceLow
 	var pace *pacer
 	if paced {
@@ -132,7 +132,7 @@ func (e *Env) publishFlushed(written []*buffer) {
 	if current == nil {
 		return // the environment is closed
 	}
-	e.lastOwner++
+	e.lastOwnerID++
 	next := &snapshot{
 		commitState: current.commitState, number: current.number + 1,
 		table: current.table, tableBytes: current.tableBytes, file: e.data.view,
@@ -140,7 +140,7 @@ func (e *Env) publishFlushed(written []*buffer) {
 	var garbage []*buffer
 	for _, b := range written {
 		if next.table.get(b.no) == b {
-			next.table.remove(e.lastOwner, b.no)
+			next.table.remove(e.lastOwnerID, b.no)
 			next.tableBytes -= int64(len(b.data))
 			garbage = append(garbage, b)
 		}
@@ -245,7 +245,7 @@ func (e *Env) catchUp() error {
 
 // handleJournalError returns the error for Commit after a journal error. A shortage of space
 // requests a flush; any other error except *journal.TooLargeError fails the environment.
-func (e *Env) commitError(err error) error {
+func (e *Env) handleJournalError(err error) error {
 	if _, ok := errors.AsType[*journal.TooLargeError](err); ok {
 		return err
 	}
@@ -262,7 +262,7 @@ func (e *Env) commitError(err error) error {
 // commit, because retrying a failed fsync may succeed even though data was lost.
 func (e *Env) prepareJournal() error {
 	if err := e.log.Prepare(); err != nil {
-		return e.commitError(err)
+		return e.handleJournalError(err)
 	}
 	e.journalSpaceLow.Store(false)
 	return nil

@@ -26,9 +26,9 @@ type frameCache struct {
 	bytes  int64    // total size of all frames, pinned or not
 	// lru is the sentinel of a circular list of the unpinned frames. lru.next is the most recently
 	// used frame, and lru.prev the least recently used.
-	lru         frame
-	cachedBytes int64
-	keys        *crypt.Keys // acquired with the first page and released by reset; nil if not encrypted
+	lru           frame
+	unpinnedBytes int64
+	keys          *crypt.Keys // acquired with the first page and released by reset; nil if not encrypted
 }
 
 // A frame holds one page or one overflow run.
@@ -151,7 +151,7 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
-	if pinned := f.bytes - f.cachedBytes; pinned+int64(n) > f.source.pinnedBytesMax {
+	if pinned := f.bytes - f.unpinnedBytes; pinned+int64(n) > f.source.pinnedBytesMax {
 		return nil, &PagesHeldError{Bytes: pinned}
 	}
 	f.evict(f.source.cachedBytesMax - int64(n))
@@ -164,7 +164,7 @@ func (f *frameCache) pin(fr *frame) {
 		return
 	}
 	if fr.next != nil {
-		f.unlink(fr)
+		f.removeFromLRU(fr)
 	}
 	fr.pinned = true
 	f.stack = append(f.stack, fr)
@@ -184,7 +184,7 @@ func (f *frameCache) release(mark int) {
 	invariant.Assert(mark <= len(f.stack), "release mark is above the stack of pinned pages")
 	for i, fr := range f.stack[mark:] {
 		fr.pinned = false
-		f.link(fr)
+		f.addToLRU(fr)
 		f.stack[mark+i] = nil
 	}
 	f.stack = f.stack[:mark]
@@ -194,34 +194,34 @@ func (f *frameCache) release(mark int) {
 func (f *frameCache) pinnedBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.bytes - f.cachedBytes
+	return f.bytes - f.unpinnedBytes
 }
 
 // evict frees unpinned pages, least recently used first, until at most budget bytes of them remain.
 func (f *frameCache) evict(budget int64) {
-	for f.cachedBytes > max(budget, 0) {
+	for f.unpinnedBytes > max(budget, 0) {
 		last := f.lru.prev
-		f.unlink(last)
+		f.removeFromLRU(last)
 		delete(f.byPage, last.no)
 		f.bytes -= int64(len(last.data))
 		f.source.memory.free(last.data)
 	}
 }
 
-func (f *frameCache) link(fr *frame) {
+func (f *frameCache) addToLRU(fr *frame) {
 	head := &f.lru
 	if head.next == nil {
 		head.next, head.prev = head, head
 	}
 	fr.prev, fr.next = head, head.next
 	fr.prev.next, fr.next.prev = fr, fr
-	f.cachedBytes += int64(len(fr.data))
+	f.unpinnedBytes += int64(len(fr.data))
 }
 
-func (f *frameCache) unlink(fr *frame) {
+func (f *frameCache) removeFromLRU(fr *frame) {
 	fr.prev.next, fr.next.prev = fr.next, fr.prev
 	fr.next, fr.prev = nil, nil
-	f.cachedBytes -= int64(len(fr.data))
+	f.unpinnedBytes -= int64(len(fr.data))
 }
 
 // reset frees all frames, which invalidates their bytes. The cache can then be reused.
@@ -240,7 +240,7 @@ func (f *frameCache) reset() {
 	}
 	clear(f.byPage)
 	clear(f.stack)
-	f.stack, f.bytes, f.cachedBytes = f.stack[:0], 0, 0
+	f.stack, f.bytes, f.unpinnedBytes = f.stack[:0], 0, 0
 	f.lru = frame{}
 	if cap(f.stack) > framesKeptMax {
 		f.stack, f.byPage = nil, nil

@@ -35,7 +35,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 			t.Fatal("the state differs from the last confirmed commit")
 		}
 		for name, op := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
-			if err := op(); !isDiskFull(err) {
+			if err := op(); !isDiskFullError(err) {
 				t.Errorf("%s: got %v, want *DiskFullError", name, err)
 			}
 		}
@@ -54,7 +54,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 
 // isDiskFullError reports whether err is a *storage.DiskFullError. Unlike storage.IsDiskFull, it
 // also accepts one that reports another exhausted resource.
-func isDiskFull(err error) bool {
+func isDiskFullError(err error) bool {
 	_, ok := errors.AsType[*storage.DiskFullError](err)
 	return ok
 }
@@ -98,7 +98,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		t.Helper()
 		for failures := 0; failures < 2; count++ {
 			err := put(env, fmt.Sprintf("key %05d", count), value)
-			if err != nil && !isDiskFull(err) {
+			if err != nil && !isDiskFullError(err) {
 				t.Fatal(err)
 			}
 			// The disk may only lack a journal, which a sync frees. It is really full if the retry
@@ -135,7 +135,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 	refused := 0
 	for i := range 20 {
-		if err := putTombstone(false, i); isDiskFull(err) {
+		if err := putTombstone(false, i); isDiskFullError(err) {
 			refused++
 			flushAndSync()
 		}
@@ -187,7 +187,7 @@ func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 				continue
 			}
 			refused++
-			if !isDiskFull(err) || strings.Contains(err.Error(), "disk full") {
+			if !isDiskFullError(err) || strings.Contains(err.Error(), "disk full") {
 				t.Fatalf("%v: got %v, want *DiskFullError that names the exhausted resource", kind, err)
 			}
 			if refused == 20 {

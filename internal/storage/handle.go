@@ -107,7 +107,7 @@ func (w *writer) open(name string, initial structureState) (*handle, error) {
 	}
 	if h == nil {
 		var err error
-		if h, err = w.openStored(name, initial); err != nil {
+		if h, err = w.newHandle(name, initial); err != nil {
 			return nil, err
 		}
 	}
@@ -133,7 +133,7 @@ func (w *writer) lookup(name string) *handle {
 	return w.addHandle(name, s, found)
 }
 
-func (w *writer) openStored(name string, initial structureState) (*handle, error) {
+func (w *writer) newHandle(name string, initial structureState) (*handle, error) {
 	s, found, err := lookupStructure(w.catalog.View(), name)
 	if err != nil {
 		return nil, w.setErr(err)

@@ -14,7 +14,7 @@ import (
 type headerFiles struct {
 	files    [2]vfs.File
 	valid    [2]bool
-	last     [2]header
+	decoded  [2]header
 	raw      [2][headerBytes]byte // file contents at Open
 	newest   int                  // index of the newest valid header
 	keyCache *keyCache            // nil unless encrypted
@@ -42,7 +42,7 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
 	}
 	switch {
 	case h.valid[0] && h.valid[1]:
-		if h.last[1].sequence > h.last[0].sequence {
+		if h.decoded[1].sequence > h.decoded[0].sequence {
 			h.newest = 1
 		}
 	case h.valid[1]:
@@ -58,7 +58,7 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
 func (h *headerFiles) authenticate(dir string, keys *keyCache) error {
 	h.keyCache = keys
 	for i := range h.files {
-		h.valid[i] = h.valid[i] && h.last[i].mac == keys.headerMAC(h.raw[i][:headerMACOff])
+		h.valid[i] = h.valid[i] && h.decoded[i].mac == keys.headerMAC(h.raw[i][:headerMACOff])
 	}
 	if !h.valid[h.newest] {
 		h.newest = 1 - h.newest
@@ -85,13 +85,13 @@ func (h *headerFiles) read(i int, opts *Options, mode vfs.Mode) error {
 	if _, err := file.ReadAt(h.raw[i][:], 0); err != nil {
 		return err
 	}
-	h.last[i], err = decodeHeader(h.raw[i][:])
+	h.decoded[i], err = decodeHeader(h.raw[i][:])
 	h.valid[i] = err == nil
 	return err
 }
 
 // current returns the newest valid header.
-func (h *headerFiles) current() header { return h.last[h.newest] }
+func (h *headerFiles) current() header { return h.decoded[h.newest] }
 
 // write durably writes state to the older header file. After a transient error, the newer header
 // remains current and the call may be retried.
@@ -105,13 +105,13 @@ func (h *headerFiles) write(state commitState) error {
 		return fmt.Errorf("write %s: %w", headerNames[i], err)
 	}
 	if mutation.Is(mutation.SkipHeaderSync) {
-		h.last[i], h.valid[i], h.newest = next, true, i
+		h.decoded[i], h.valid[i], h.newest = next, true, i
 		return nil
 	}
 	if err := h.files[i].Sync(); err != nil {
 		return fmt.Errorf("sync %s: %w", headerNames[i], vfs.Permanent(err))
 	}
-	h.last[i], h.valid[i], h.newest = next, true, i
+	h.decoded[i], h.valid[i], h.newest = next, true, i
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (h *headerFiles) write(state commitState) error {
 func (h *headerFiles) firstJournal() uint64 {
 	first := h.current().end.Journal
 	if other := 1 - h.newest; h.valid[other] {
-		first = min(first, h.last[other].end.Journal)
+		first = min(first, h.decoded[other].end.Journal)
 	}
 	return first
 }

@@ -57,16 +57,16 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	must(t, err)
 
 	lines := bufio.NewScanner(out)
-	output := waitForLine(lines, "busy")
-	if hits := countInMemory(t, child.Process.Pid, marker); output != "" || hits == 0 {
-		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, output)
+	problem := waitForLine(lines, "busy")
+	if hits := countInMemory(t, child.Process.Pid, marker); problem != "" || hits == 0 {
+		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, problem)
 	}
 	_, err = fmt.Fprintln(in, "go on")
 	must(t, err)
-	output = waitForLine(lines, "idle")
+	problem = waitForLine(lines, "idle")
 	for name, pattern := range map[string][]byte{"text": marker, "key": key} {
-		if hits := countInMemory(t, child.Process.Pid, pattern); output != "" || hits > 0 {
-			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, output)
+		if hits := countInMemory(t, child.Process.Pid, pattern); problem != "" || hits > 0 {
+			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, problem)
 		}
 	}
 	must(t, in.Close())
@@ -79,7 +79,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 
 // waitForLine reads lines until one equals want, and returns "". If there is no such line, it
 // returns a description of the problem, with the output that it has read.
-func waitForLine(lines *bufio.Scanner, want string) (output string) {
+func waitForLine(lines *bufio.Scanner, want string) (problem string) {
 	var all []string
 	for lines.Scan() {
 		if lines.Text() == want {

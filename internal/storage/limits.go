@@ -14,7 +14,7 @@ const (
 	NameBytesMax = 512
 	// dataWriteBytesMax limits a single write to the data file. Merging adjacent pages saves system
 	// calls, but gains nothing above this size.
-	runBytesMax = 1 << 20
+	dataWriteBytesMax = 1 << 20
 	// flushGrowthDivisor sets the deadline of a paced flush: it must finish before new changes
 	// reach the flush threshold divided by this number. Pacing costs that much extra memory.
 	flushGrowthDivisor = 4

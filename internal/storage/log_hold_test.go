@@ -49,7 +49,7 @@ func recordsError(hold *storage.LogHold) (err error) {
 
 // Once a hold is released or advanced to the last commit, the next sync retires its journals. A new
 // hold at the old point must then fail, because that part of the log is gone.
-func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
+func TestLogHold_AdvanceOrReleaseRetiresJournals(t *testing.T) {
 	for name, end := range map[string]func(*backupFixture, *storage.LogHold) error{
 		"advanced": func(b *backupFixture, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
 		"released": func(_ *backupFixture, h *storage.LogHold) error { return h.Release() },
@@ -97,7 +97,7 @@ func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
 // The hold must be revoked so that writes keep succeeding, even if the environment is reopened on
 // the full disk.
 func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
-	for _, atOpen := range []bool{false, true} {
+	for _, reopenWhenFull := range []bool{false, true} {
 		b := newBackupFixture(t, 3, memfs.New(), keepDefaultOptions)
 		overwrite := func(times int) {
 			for i := range times {
@@ -114,14 +114,14 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 		hold := b.holdLog("a")
 		overwrite(60)
 		b.disk.SetSizeBytesMax(b.disk.UsedBytes())
-		if atOpen {
+		if reopenWhenFull {
 			b.restart(false)
 		}
 		overwrite(40)
 		if len(b.env.LogHolds()) > 0 {
 			t.Errorf("LogHolds on a full disk = %q, want none", b.env.LogHolds())
 		}
-		if !atOpen {
+		if !reopenWhenFull {
 			wantLogGone(t, recordsError(hold), false)
 		}
 	}
@@ -169,14 +169,14 @@ func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), keepDefaultOptions)
 	b.write(2)
 	b.holdLog("log")
-	held, first := b.shipped, b.disk.OpCount()
+	holdPoint, firstOp := b.shipped, b.disk.OpCount()
 	b.write(5)
 	b.restart(false)
 	b.write(3)
 	must(t, b.env.Close())
 	recorded, modes := b.disk, memfs.CrashModes()
-	for op := first; op < recorded.OpCount(); op += ifShort(7, 1) {
-		b.disk, b.shipped = recorded.CrashAt(op, modes[op%len(modes)], uint64(op)), held
+	for op := firstOp; op < recorded.OpCount(); op += ifShort(7, 1) {
+		b.disk, b.shipped = recorded.CrashAt(op, modes[op%len(modes)], uint64(op)), holdPoint
 		b.open()
 		b.shipLog()
 		must(t, b.env.Close())
@@ -235,7 +235,7 @@ func TestExport_ConcurrentWithWriter(t *testing.T) {
 			b.export()
 		}
 		b.export()
-		b.restore(len(b.log))
+		b.checkRestore(len(b.log))
 	}
 }
 
@@ -276,7 +276,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 		x, err := b.env.Export()
 		must(t, err)
 		x.Close()
-		unused := 0
+		unusedPages := 0
 		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(ifShort(5, 1)) {
 			if _, err := exportAll(b.env, no); err != nil {
 				// an export must be able to start at any page, even inside an overflow run or a
@@ -286,24 +286,24 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			flip := func(file []byte) []byte { file[int(no)*page.SizeBytes+100]++; return file }
 			b.disk.Corrupt(storagetest.Dir+"/data", flip)
 			_, err := exportAll(b.env, 0)
-			var problem error
+			var checkErr error
 			must(t, b.env.View(func(tx *storage.ReadTx) error {
-				for problem = range storage.Check(tx) {
+				for checkErr = range storage.Check(tx) {
 					break
 				}
 				return nil
 			}))
 			damage, reported := errors.AsType[*storage.CorruptError](err)
-			if reported != (problem != nil) || reported && damage.Page > no || b.env.Failed() != nil {
-				t.Fatalf("%s, page %d: Export = %v, Check = %v, want them to agree", kind, no, err, problem)
+			if reported != (checkErr != nil) || reported && damage.Page > no || b.env.Failed() != nil {
+				t.Fatalf("%s, page %d: Export = %v, Check = %v, want them to agree", kind, no, err, checkErr)
 			}
 			if !reported {
-				unused++
+				unusedPages++
 			}
 			b.disk.Corrupt(storagetest.Dir+"/data", func(file []byte) []byte { file[int(no)*page.SizeBytes+100]--; return file })
 		}
-		if count, err := exportAll(b.env, 0); err != nil || unused == 0 || count >= int(x.Pages())-2 {
-			t.Errorf("%s: exported %d of %d pages, %d pages are unused, error %v; want some unused pages, and the export to skip them", kind, count, x.Pages(), unused, err)
+		if count, err := exportAll(b.env, 0); err != nil || unusedPages == 0 || count >= int(x.Pages())-2 {
+			t.Errorf("%s: exported %d of %d pages, %d pages are unused, error %v; want some unused pages, and the export to skip them", kind, count, x.Pages(), unusedPages, err)
 		}
 	}
 }

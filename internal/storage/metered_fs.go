@@ -9,8 +9,8 @@ import (
 )
 
 // newMeteredFS wraps o.FS so that it reports its writes and syncs to recorder.
-func newMeteredFS(o *Options, io *iometrics.Recorder) vfs.FS {
-	return meteredFS{FS: o.FS, dir: path.Clean(o.Dir), io: io}
+func newMeteredFS(o *Options, recorder *iometrics.Recorder) vfs.FS {
+	return meteredFS{FS: o.FS, dir: path.Clean(o.Dir), io: recorder}
 }
 
 // meteredFS is a file system that reports every write and sync to an environment's recorder. It

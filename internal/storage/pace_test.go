@@ -30,25 +30,25 @@ func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 // size of the data file: 1 MiB, or 8 MiB with encryption. Each case starts the flush by committing
 // slightly more than three batches, which exceeds FlushAboveBytes, and then calls its workload once
 // per millisecond.
-func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryption) {
+func testFlushPacing(t *testing.T, batchMiB int, encryption func() *storage.Encryption) {
 	t.Helper()
 	smallCommit := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
 	checkPacing := func(name string, wantPause bool, workload func(env *storage.Env, step int) error) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := storagetest.InMemory()
-			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*mib)<<20, encryption()
+			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*batchMiB)<<20, encryption()
 			opts.FS = &storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, bytes int) error {
 				if name == dataFile && bytes > 512<<10 {
-					<-time.After(2 * time.Millisecond / time.Duration(mib))
+					<-time.After(2 * time.Millisecond / time.Duration(batchMiB))
 				}
 				return nil
 			}}
 			env := storagetest.NewEnvWith(t, opts)
 			defer env.MustClose(t)
 			before := env.Stats().Flushes
-			must(t, put(env.Env, "large", strings.Repeat("x", mib<<20)))
+			must(t, put(env.Env, "large", strings.Repeat("x", batchMiB<<20)))
 			must(t, env.Update(func(tx *storage.WriteTx) error {
-				for i := range 36 * mib {
+				for i := range 36 * batchMiB {
 					putInTx(t, tx, fmt.Sprint(i), strings.Repeat("x", 60<<10))
 				}
 				return nil
@@ -66,7 +66,7 @@ func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryptio
 	checkPacing("small commits", true, smallCommit)
 	checkPacing("no commits", false, func(*storage.Env, int) error { return nil })
 	checkPacing("large commits", false, func(env *storage.Env, step int) error {
-		return put(env, fmt.Sprint("more", step), strings.Repeat("x", mib*60<<10))
+		return put(env, fmt.Sprint("more", step), strings.Repeat("x", batchMiB*60<<10))
 	})
 	checkPacing("low memory", false, func(env *storage.Env, step int) error {
 		if step == 10 {

@@ -80,7 +80,7 @@ func (p *Pending) appendRecord() (journal.AppendResult, error) {
 		Tx: uint64(p.snap.tx), NextPage: uint64(p.snap.nextPage), State: appendRecordState(state[:0], &p.snap.commitState),
 	}, p.changes.payload)
 	if err != nil {
-		return written, e.commitError(err)
+		return written, e.handleJournalError(err)
 	}
 	e.counts.commits.Add(1)
 	e.counts.journaledBytes.Add(int64(written.Bytes))

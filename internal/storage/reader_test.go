@@ -102,7 +102,7 @@ func TestRollback_DiscardsAllChanges(t *testing.T) {
 
 // A long-running reader blocks flushes but not writes, until page versions reach their memory
 // limit.
-func TestWrite_OldReaderBoundsMemory(t *testing.T) {
+func TestWrite_FailsWhenOldReaderExhaustsMemoryLimit(t *testing.T) {
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.MaxUnflushedBytes = 2 << 20
 	now := time.Unix(1_700_000_000, 0)

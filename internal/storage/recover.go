@@ -50,7 +50,7 @@ func (e *Env) recover() (err error) {
 		e.opts.Logger.Warn("ignored pages that are newer than the journal", "dir", e.opts.Dir, "err", err)
 	}
 	e.counts.recoveredRecords, e.counts.recoveredBytes = int64(end.Records), end.Bytes
-	e.lastOwner = recoverOwner
+	e.lastOwnerID = recoverOwner
 	if end.Ignored != nil {
 		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
 		// Pages of the ignored transactions may have been flushed. Skip their IDs; see

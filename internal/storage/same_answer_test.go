@@ -72,16 +72,16 @@ func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.Int
 // variantCoverage counts the events that the runs must exercise in order to be meaningful.
 // wantAllCovered names the event of each counter.
 type variantCoverage struct {
-	pipelined, rolledBack, refused, reopened, powerCuts, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
+	pipelined, rolledBack, refusedWrites, reopened, powerCuts, compacted, oldSnapshotReads, renewed, flushed, synced, recycled, replayed, recoverySpills atomic.Int64
 }
 
 func (c *variantCoverage) wantAllCovered(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]*atomic.Int64{
-		"pipelined commit": &c.pipelined, "transaction rolled back": &c.rolledBack, "write refused because of a reader": &c.refused,
-		"reopened": &c.reopened, "power cut": &c.powerCuts, "compacted": &c.compacted, "old state read": &c.oldRead, "reader renewed": &c.renewed,
+		"pipelined commit": &c.pipelined, "transaction rolled back": &c.rolledBack, "write refused because of a reader": &c.refusedWrites,
+		"reopened": &c.reopened, "power cut": &c.powerCuts, "compacted": &c.compacted, "old state read": &c.oldSnapshotReads, "reader renewed": &c.renewed,
 		"flushed": &c.flushed, "synced": &c.synced, "journal recycled": &c.recycled, "records replayed": &c.replayed,
-		"recovery spilled pages": &c.spilled,
+		"recovery spilled pages": &c.recoverySpills,
 	} {
 		t.Logf("%s: %d", name, n.Load())
 		if n.Load() == 0 {
@@ -227,7 +227,7 @@ func (r *variantRun) openWith(opts storage.Options) {
 	if env.Stats().RecoveredRecords > 0 {
 		r.coverage.replayed.Add(1)
 	}
-	r.coverage.spilled.Add(int64(env.Stats().RecoverySpills))
+	r.coverage.recoverySpills.Add(int64(env.Stats().RecoverySpills))
 }
 
 func (r *variantRun) commit(random *rand.Rand) {
@@ -251,7 +251,7 @@ func (r *variantRun) commit(random *rand.Rand) {
 func (r *variantRun) write(op func() error) {
 	err := op()
 	if _, tooOld := errors.AsType[*storage.ReaderTooOldError](err); tooOld {
-		r.coverage.refused.Add(1)
+		r.coverage.refusedWrites.Add(1)
 		r.closeReaders()
 		err = op()
 	}
@@ -319,7 +319,7 @@ func (r *variantRun) recheckReaders(random *rand.Rand) {
 			r.fail("the snapshot of an open reader has changed")
 		}
 		if old.digest != r.digestAfter(r.workload.Commits()) {
-			r.coverage.oldRead.Add(1)
+			r.coverage.oldSnapshotReads.Add(1)
 		}
 	}
 	if len(r.readers) > 0 && random.IntN(2) == 0 {

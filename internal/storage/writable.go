@@ -82,7 +82,7 @@ func (e *Env) initWritable() (err error) {
 // createLog creates a log that continues from the recovered state.
 func (e *Env) createLog() (*journal.Log, error) {
 	opts, prev := e.journalOptions(e.id), e.chain.current.Load().hash
-	opts.Replayed = e.lastReplayedJournal
+	opts.LastReplayedJournal = e.lastReplayedJournal
 	log, err := journal.Create(opts, prev)
 	if errors.Is(err, vfs.ErrNoSpace) && e.holds.reclaimWithoutLog() {
 		log, err = journal.Create(opts, prev)

@@ -89,7 +89,7 @@ func (tx *WriteTx) Includes(earlier *WriteTx) bool {
 // the base commit is being written. Calling it is optional, and it may be called repeatedly.
 func (tx *WriteTx) Prepare() {
 	if tx.w.err == nil {
-		tx.w.prepare()
+		tx.w.preEncodeRecent()
 	}
 }
 
@@ -115,7 +115,7 @@ func (tx *WriteTx) ID() TxID { return tx.w.id }
 
 // Changes returns a counter that increases whenever a page is allocated, opened for modification or
 // freed. If two calls return the same value, nothing was changed in between.
-func (tx *WriteTx) Changes() uint64 { return tx.w.changes }
+func (tx *WriteTx) Changes() uint64 { return tx.w.changeCount }
 
 // Tree returns the current state of the named tree; see Tx.
 func (tx *WriteTx) Tree(name string) (btree.View, bool) {

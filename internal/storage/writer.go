@@ -36,7 +36,7 @@ type writer struct {
 	*changeSet                    // points into sets
 	sets             [2]changeSet // one for this transaction and one for the pending commit
 	garbage          []*buffer    // versions of base that this transaction has replaced or freed
-	changes          uint64       // number of mutating page operations, over all transactions
+	changeCount      uint64       // number of mutating page operations, over all transactions
 	err              error        // the first error of a page operation
 	useDeleteReserve bool         // see WriteTx.UseDeleteReserve
 }
@@ -53,9 +53,9 @@ func (w *writer) begin(e *Env) {
 	if base == nil {
 		base = e.chain.current.Load()
 	}
-	e.lastOwner++
+	e.lastOwnerID++
 	w.frames.source = &e.frameSource
-	w.base, w.id, w.owner = base, base.tx+1, e.lastOwner
+	w.base, w.id, w.owner = base, base.tx+1, e.lastOwnerID
 	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
 	w.space = freespace.New(w, base.nextPage, &w.hints)
 	if w.catalog == nil {
@@ -121,7 +121,7 @@ func (w *writer) Alloc(pages int) (PageNo, []byte, error) {
 // AllocRun reserves consecutive page numbers for individual pages, each of which Create initializes
 // later; see section.Pages.
 func (w *writer) AllocRun(pages int) (PageNo, error) {
-	w.changes++
+	w.changeCount++
 	no, err := w.space.Alloc(pages, 0)
 	return no, w.setErr(err)
 }
@@ -142,7 +142,7 @@ func (w *writer) Create(no PageNo) ([]byte, error) {
 
 // create creates the first, zeroed version of a page or overflow run.
 func (w *writer) create(no PageNo, pages int) (*buffer, error) {
-	w.changes++
+	w.changeCount++
 	b, err := w.env.pool.getZeroed(no, pages)
 	if err != nil {
 		return nil, w.setErr(err)
@@ -156,11 +156,11 @@ func (w *writer) create(no PageNo, pages int) (*buffer, error) {
 // Copy returns a writable version of page no, or of the overflow run that starts there. It copies
 // the page on its first use in the transaction; see btree.Pages.
 func (w *writer) Copy(no PageNo) ([]byte, error) {
-	w.changes++
+	w.changeCount++
 	old := w.table.get(no)
 	if old != nil && old.owner == w.owner {
 		if !mutation.Is(mutation.KeepStaleEncoding) {
-			old.encoded = span{}
+			old.preEncoded = span{}
 		}
 		return old.data, nil
 	}
@@ -220,7 +220,7 @@ func (w *writer) checkSize() error {
 // reserveDiskSpace makes sure that the data file has disk space for the pages that the transaction
 // added. Committed pages must always be flushable, or journals could never be recycled on a full
 // disk. It also maintains the delete reserve; see WriteTx.UseDeleteReserve.
-func (w *writer) allocate() error {
+func (w *writer) reserveDiskSpace() error {
 	next, data := w.space.NextPage(), w.env.data
 	if next == w.base.nextPage {
 		return nil
@@ -242,7 +242,7 @@ func (w *writer) allocate() error {
 // Free frees page no, or the overflow run that starts there; see btree.Pages. A page that this same
 // transaction has created is not recorded as freed, because the log never sees it.
 func (w *writer) Free(no PageNo) error {
-	w.changes++
+	w.changeCount++
 	p, err := w.Page(no)
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func (w *writer) Free(no PageNo) error {
 
 // FreeRun frees the pages of an AllocRun, whether or not they were initialized; see section.Pages.
 func (w *writer) FreeRun(first PageNo, pages int) error {
-	w.changes++
+	w.changeCount++
 	for no := first; no < first+PageNo(pages); no++ {
 		w.supersede(w.table.remove(w.owner, no))
 	}

@@ -76,9 +76,9 @@ func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 	n.createDatabase("shop", 1, nil)
 	definition := object{"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "LocalSettings": object{"FolderPath": t.TempDir()}}
 	id := n.putBackupTask("shop", definition)
-	n.awaitCompleted("shop", n.runNow("shop", id))
+	n.awaitCompleted("shop", n.startFullBackup("shop", id))
 	n.putBackupTask("shop", mergeInto(definition, object{"TaskId": id, "MaxBytesPerSec": 1}))
-	n.runNow("shop", id)
+	n.startFullBackup("shop", id)
 	await(t, "the backup runs", func() bool { return n.taskState("shop", id).Running != nil })
 	for _, hours := range []time.Duration{2, 26} {
 		clockOffset.Store(int64(hours * time.Hour))

@@ -235,7 +235,7 @@ func restoreRequest(name, folder string, extra object) object {
 
 // await polls cond until it returns true. After waitTimeout it fails the test, with a message in
 // which description completes the phrase "waiting until".
-func await(t testing.TB, condition string, cond func() bool) {
+func await(t testing.TB, description string, cond func() bool) {
 	t.Helper()
 	ticker, timeout := time.NewTicker(5*time.Millisecond), time.After(waitTimeout)
 	defer ticker.Stop()
@@ -243,7 +243,7 @@ func await(t testing.TB, condition string, cond func() bool) {
 		select {
 		case <-ticker.C:
 		case <-timeout:
-			t.Fatalf("timed out waiting until %s", condition)
+			t.Fatalf("timed out waiting until %s", description)
 		}
 	}
 }

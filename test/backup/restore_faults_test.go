@@ -37,7 +37,7 @@ func (n *testNode) wantRestoreFails(name, folder string, extra object, parts ...
 	n.wantNoTrace(name)
 }
 
-func TestRestore_NamesADamagedFile(t *testing.T) {
+func TestRestore_FailsWithTheNameOfADamagedFile(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -220,13 +220,13 @@ func TestRestore_PowerCuts(t *testing.T) {
 			s.backUpChain()
 			want := n.contents("Shop")
 			n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
-			first := disk.OpCount()
+			firstOp := disk.OpCount()
 			n.restore("Copy", "/backups", tt.extra)
-			last := disk.OpCount()
+			lastOp := disk.OpCount()
 			n.kill()
-			step, completed := max(1, (last-first)/intFromEnv("ROOKERY_RESTORE_CUTS", 24)), 0
-			crashPoints := []int{last}
-			for op := first + rng.IntN(step); op < last; op += step {
+			step, completeCount := max(1, (lastOp-firstOp)/intFromEnv("ROOKERY_RESTORE_CUTS", 24)), 0
+			crashPoints := []int{lastOp}
+			for op := firstOp + rng.IntN(step); op < lastOp; op += step {
 				crashPoints = append(crashPoints, op)
 			}
 			for _, op := range crashPoints {
@@ -240,16 +240,16 @@ func TestRestore_PowerCuts(t *testing.T) {
 					finished = exists && !d.IsRestoring()
 					return finished || !taken
 				})
-				if _, err := crashed.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
-					t.Fatalf("cut at operation %d of %d: the database was deleted, and Stat of its directory returns %v; want no directory, and a complete database after the last operation", op, last, err)
+				if _, err := crashed.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == lastOp || !errors.Is(err, fs.ErrNotExist)) {
+					t.Fatalf("cut at operation %d of %d: the database was deleted, and Stat of its directory returns %v; want no directory, and a complete database after the last operation", op, lastOp, err)
 				}
 				if finished {
-					completed++
+					completeCount++
 					backuptest.Equal(t, restarted.contents("Copy"), want)
 				}
 				restarted.kill()
 			}
-			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(crashPoints), last-first, completed)
+			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(crashPoints), lastOp-firstOp, completeCount)
 		})
 	}
 }

@@ -287,8 +287,8 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 	})
 	await(t, "the timeline of the restored database names its parent", func() bool {
 		parent := fmt.Sprintf(`"Transaction":%d}}`, point.Tx)
-		_, lines, _ := strings.Cut(n.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
-		return strings.Contains(lines, parent)
+		_, afterParent, _ := strings.Cut(n.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
+		return strings.Contains(afterParent, parent)
 	})
 	n.wantRefused(http.StatusNotFound, "POST", restoreRoute,
 		restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}),

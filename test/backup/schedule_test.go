@@ -51,7 +51,7 @@ func (n *testNode) taskState(database string, id uint64) taskState {
 
 // startFullBackup asks the backup task id for a full backup, and returns without waiting for it.
 // The response identifies the operation, for awaitOperation.
-func (n *testNode) runNow(database string, id uint64) (response string) {
+func (n *testNode) startFullBackup(database string, id uint64) (response string) {
 	n.t.Helper()
 	return n.mustRequest("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
 }
@@ -117,12 +117,12 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	// minute is then due soon after the kill, unless the machine is busy.
 	var clockOffset atomic.Int64
 	clockOffset.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
-	a, first := startSecuredNode(t, &clockOffset, nil)
-	b, _ := startSecuredNode(t, &clockOffset, first)
-	first.AwaitVoters(2)
-	c, last := startSecuredNode(t, &clockOffset, first)
-	last.AwaitVoters(3)
-	first.AwaitVoters(3)
+	a, securedA := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, securedA)
+	securedA.AwaitVoters(2)
+	c, securedC := startSecuredNode(t, &clockOffset, securedA)
+	securedC.AwaitVoters(3)
+	securedA.AwaitVoters(3)
 	a.createDatabase("shop", 3, nil)
 	logFolder, minutelyFolder := t.TempDir(), t.TempDir()
 	continuous := a.putBackupTask("shop", object{"BackupType": "Snapshot", "Continuous": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": logFolder}})
@@ -143,16 +143,16 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	type points struct {
 		Databases []struct{ Backups []struct{ Time time.Time } }
 	}
-	seen := map[int64]bool{}
+	minuteHasBackup := map[int64]bool{}
 	for _, backup := range decode[points](t, a.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": minutelyFolder})).Databases[0].Backups {
 		if minute := backup.Time.Unix() / 60; backup.Time.After(killedAt) {
 			// More than two claims on A and B mean that one of the two tasks has moved a second
 			// time. Its next owner may then repeat a backup that the previous owner could not
 			// record.
-			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
+			if minuteHasBackup[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
 				t.Errorf("the minute of %v has two backups", backup.Time)
 			}
-			seen[minute] = true
+			minuteHasBackup[minute] = true
 		}
 	}
 
@@ -164,7 +164,7 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	owner.mustRequest("PUT", "/databases/shop/docs?id=after", "{}")
 	// Retry, because on a busy machine the task may lose contact with the leader.
 	await(t, "a backup was made on request", func() bool {
-		return other.awaitOperation("shop", other.runNow("shop", continuous)).Status == "Completed"
+		return other.awaitOperation("shop", other.startFullBackup("shop", continuous)).Status == "Completed"
 	})
 	a.restore("copy", logFolder, nil)
 	a.mustRequest("GET", "/databases/copy/docs?id=before", nil)
@@ -176,7 +176,7 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 //
 // isRunningOutsidePhase(id, phase) is true if the task has a backup in progress in any phase other
 // than the given one. With the empty phase, it includes a backup that waits.
-func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
+func TestSchedule_BackupIsCanceledOrDelayedThroughAnyMember(t *testing.T) {
 	t.Parallel()
 	// The long election timeout keeps the tasks from moving to another node.
 	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1")
@@ -192,9 +192,9 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 		return func() bool { r := a.taskState("shop", id).Running; return r != nil && r.Progress.Phase != phase }
 	}
 	first, second := putSlowTask(), putSlowTask()
-	running := a.runNow("shop", first)
+	running := a.startFullBackup("shop", first)
 	await(t, "the first backup runs", isRunningOutsidePhase(first, "Waiting"))
-	waiting := b.runNow("shop", second)
+	waiting := b.startFullBackup("shop", second)
 	await(t, "the second backup has been accepted", isRunningOutsidePhase(second, ""))
 	if isRunningOutsidePhase(second, "Waiting")() {
 		t.Error("the second backup does not wait for the first")
@@ -222,13 +222,13 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 // another host ("two"), which would receive the stored password.
 func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 	t.Parallel()
-	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
+	const putPath, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
 	for _, root := range []string{"", t.TempDir()} {
 		n, secured := startSecuredNode(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root,
 			"--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
 		n.createDatabase("shop", 1, nil)
 		n.createDatabase("other", 1, nil)
-		admin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
+		databaseAdmin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
 			Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin},
 		})
 		definitionWith := func(properties string) string {
@@ -236,36 +236,36 @@ func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 		}
 		folder := filepath.Join(t.TempDir(), "untouched")
 		outsideRoot := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
-		for _, path := range []string{put, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
-			secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
-			secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
+		for _, path := range []string{putPath, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
+			secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
+			secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
 			switch {
 			case root == "":
-				secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(outsideRoot))
+				secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(outsideRoot))
 			case strings.HasSuffix(path, "test"):
-				wantContains(t, secured.Want(admin, http.StatusOK, "POST", path, definitionWith(outsideRoot)), "outside Backup.LocalRootPath")
+				wantContains(t, secured.Want(databaseAdmin, http.StatusOK, "POST", path, definitionWith(outsideRoot)), "outside Backup.LocalRootPath")
 			default:
-				secured.Want(admin, http.StatusBadRequest, "POST", path, definitionWith(outsideRoot))
+				secured.Want(databaseAdmin, http.StatusBadRequest, "POST", path, definitionWith(outsideRoot))
 			}
 		}
 		if _, err := os.Stat(folder); err == nil {
 			t.Errorf("the refused folder %s was created", folder)
 		}
-		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
-		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
+		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
+		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
 
 		// A database administrator may change and run a task with an allowed target, or one that an
 		// operator has defined.
-		caller, folderPath := admin, "shop"
+		caller, folderPath := databaseAdmin, "shop"
 		if root == "" {
 			caller, folderPath = secured.Admin, folder
 		}
-		id := decode[taskState](t, secured.Want(caller, http.StatusCreated, "POST", put,
+		id := decode[taskState](t, secured.Want(caller, http.StatusCreated, "POST", putPath,
 			definitionWith(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, folderPath, secret)))).TaskID
-		redacted := secured.Want(admin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
-		secured.Want(admin, http.StatusBadRequest, "POST", put, strings.Replace(redacted, `"one"`, `"two"`, 1))
-		secured.Want(admin, http.StatusCreated, "POST", put, strings.Replace(redacted, "29 2", "29 FEB", 1))
-		n.awaitCompleted("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
+		redacted := secured.Want(databaseAdmin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
+		secured.Want(databaseAdmin, http.StatusBadRequest, "POST", putPath, strings.Replace(redacted, `"one"`, `"two"`, 1))
+		secured.Want(databaseAdmin, http.StatusCreated, "POST", putPath, strings.Replace(redacted, "29 2", "29 FEB", 1))
+		n.awaitCompleted("shop", secured.Want(databaseAdmin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
 		audit := n.mustRequest("GET", "/admin/audit", nil)
 		wantContains(t, audit, "periodic-backup", "Target=")
 		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(),
@@ -289,7 +289,7 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 			"LocalSettings": object{"FolderPath": folder},
 			"SftpSettings":  object{"Disabled": true, "Password": secret},
 		})
-		if result := n.awaitCompleted("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
+		if result := n.awaitCompleted("vault", n.startFullBackup("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
 			t.Errorf("with encryption settings %v the backup is %s, want it encrypted unless the mode is None", settings, result)
 		}
 		n.awaitCompleted("", n.mustRequest("POST", "/admin/restore/database", object{
@@ -305,15 +305,15 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 //
 // The task's log hold, which retains the journals that have not been shipped yet, is released when
 // the task is paused or deleted.
-func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
+func TestSchedule_ReportsProblemsAndReleasesLogHolds(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
 	n, _ := startSecuredNode(t, &clockOffset, nil)
 	n.createDatabase("shop", 1, nil)
 	n.createDatabase("bare", 1, nil)
-	blocked := filepath.Join(t.TempDir(), "file")
-	must(t, os.WriteFile(blocked, nil, 0o600))
-	definition := object{"Name": "log", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": filepath.Join(blocked, "below")}}
+	regularFile := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(regularFile, nil, 0o600))
+	definition := object{"Name": "log", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": filepath.Join(regularFile, "below")}}
 	id := n.putBackupTask("shop", definition)
 	n.mustRequest("PUT", "/databases/shop/docs?id=a", "{}")
 	n.awaitText("/admin/cluster/events", "reports a failed backup in database shop")

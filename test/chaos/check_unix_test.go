@@ -29,7 +29,7 @@ type replicaContents struct {
 // may have had no replica.
 func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
 	t.Helper()
-	var got replicaContents
+	var previous replicaContents
 	var members []string
 	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
 		if members, err = completeGroupMembers(t.Context(), c, 0, db); err != nil {
@@ -43,11 +43,11 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 			if err := contents.check(writers); err != nil {
 				return fmt.Errorf("node %s of %v: %w", tag, members, err)
 			}
-			if i > 0 && contents.digest != got.digest {
+			if i > 0 && contents.digest != previous.digest {
 				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1],
-					len(got.documents), got.digest, tag, len(contents.documents), contents.digest)
+					len(previous.documents), previous.digest, tag, len(contents.documents), contents.digest)
 			}
-			got = contents
+			previous = contents
 		}
 		return nil
 	})
@@ -60,8 +60,8 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 			t.Errorf("the run proves nothing: node %s has acknowledged no increment", nodes.Tag(w.node))
 		}
 	}
-	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, got.digest,
-		members, counts[stored], counts[deleted], got.counters)
+	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, previous.digest,
+		members, counts[stored], counts[deleted], previous.counters)
 	if counts[stored] == 0 || counts[deleted] == 0 {
 		t.Error("the run proves nothing: no write or no delete was acknowledged")
 	}

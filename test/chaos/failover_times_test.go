@@ -75,8 +75,8 @@ func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var writing sync.WaitGroup
-	latencies, until := make([]time.Duration, 4), time.Now().Add(1500*time.Millisecond)
-	for i := range latencies {
+	maxLatencies, until := make([]time.Duration, 4), time.Now().Add(1500*time.Millisecond)
+	for i := range maxLatencies {
 		writing.Go(func() {
 			for n := 0; time.Now().Before(until); n++ {
 				s, start := store.Session(), time.Now()
@@ -88,7 +88,7 @@ func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 					t.Error(err)
 					return
 				}
-				latencies[i] = max(latencies[i], time.Since(start))
+				maxLatencies[i] = max(maxLatencies[i], time.Since(start))
 				<-time.After(5 * time.Millisecond)
 			}
 		})
@@ -98,5 +98,5 @@ func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 	writing.Wait()
 	c.Heal()
 	<-time.After(time.Second) // let the node catch up
-	return slices.Max(latencies)
+	return slices.Max(maxLatencies)
 }

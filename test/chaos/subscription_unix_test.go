@@ -47,10 +47,10 @@ func TestSubscriptionKills(t *testing.T) {
 	defer func() { cancel(); writers.Wait(); worker.Wait() }()
 	defer stopWriting()
 	for node := range nodes.Count {
-		writers.Go(func() { deliveries.write(writeCtx, c, node) })
+		writers.Go(func() { deliveries.writeDocuments(writeCtx, c, node) })
 	}
 	worker.Go(func() {
-		if err := client.Consume(ctx, store, name, client.WorkerOptions{Strategy: client.WaitForFree, OnAcknowledge: deliveries.confirm}, deliveries.handle); ctx.Err() == nil {
+		if err := client.Consume(ctx, store, name, client.WorkerOptions{Strategy: client.WaitForFree, OnAcknowledge: deliveries.recordConfirmation}, deliveries.recordBatch); ctx.Err() == nil {
 			t.Errorf("the worker has ended: %v", err)
 		}
 	})
@@ -73,7 +73,7 @@ func TestSubscriptionKills(t *testing.T) {
 		slices.Sort(gaps)
 		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
 		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(deliveries.written),
-			len(deliveries.missedIDs()), deliveries.repeated, len(deliveries.repeatedAfterConfirm))
+			len(deliveries.missedIDsLocked()), deliveries.repeatedBeforeConfirm, len(deliveries.repeatedAfterConfirm))
 		if len(deliveries.repeatedAfterConfirm) > 0 {
 			t.Errorf("confirmed documents were delivered again: %q", deliveries.repeatedAfterConfirm[:min(len(deliveries.repeatedAfterConfirm), 20)])
 		}
@@ -81,7 +81,7 @@ func TestSubscriptionKills(t *testing.T) {
 	c.WaitUntil("the worker has all documents", func() error {
 		deliveries.mu.Lock()
 		defer deliveries.mu.Unlock()
-		if missing := deliveries.missedIDs(); len(missing) > 0 {
+		if missing := deliveries.missedIDsLocked(); len(missing) > 0 {
 			return fmt.Errorf("the worker lacks %d documents, such as %s", len(missing), missing[0])
 		}
 		return nil
@@ -99,8 +99,8 @@ type deliveryLog struct {
 	arrivals  []arrival
 	// repeatedBeforeConfirm counts the repeated deliveries of unconfirmed documents, which are
 	// allowed.
-	repeated             int
-	repeatedAfterConfirm []string // documents that were delivered again after their confirmation
+	repeatedBeforeConfirm int
+	repeatedAfterConfirm  []string // documents that were delivered again after their confirmation
 }
 
 // arrival records when a batch reached the worker, and the tag of the node that sent it.
@@ -111,7 +111,7 @@ type arrival struct {
 
 // writeDocuments writes up to 500 documents per second to a node until ctx is done, and adds the
 // acknowledged ones to l.written.
-func (l *deliveryLog) write(ctx context.Context, c *nodes.Cluster, node int) {
+func (l *deliveryLog) writeDocuments(ctx context.Context, c *nodes.Cluster, node int) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for n := 0; ctx.Err() == nil; <-tick.C {
@@ -133,7 +133,7 @@ func (l *deliveryLog) write(ctx context.Context, c *nodes.Cluster, node int) {
 }
 
 // recordBatch is the worker's handler. It records the arrival of b and the documents in it.
-func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]) error {
+func (l *deliveryLog) recordBatch(_ context.Context, b *client.Batch[json.RawMessage]) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.batch, l.arrivals = nil, append(l.arrivals, arrival{b.Node, time.Now()})
@@ -141,7 +141,7 @@ func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]
 		if l.confirmed[item.ID] {
 			l.repeatedAfterConfirm = append(l.repeatedAfterConfirm, item.ID+" from "+b.Node)
 		} else if l.delivered[item.ID] {
-			l.repeated++
+			l.repeatedBeforeConfirm++
 		}
 		l.delivered[item.ID], l.batch = true, append(l.batch, item.ID)
 	}
@@ -150,7 +150,7 @@ func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]
 
 // recordConfirmation marks the documents of the latest batch as confirmed. The worker calls it when
 // the server has confirmed the worker's acknowledgment of that batch.
-func (l *deliveryLog) confirm(int) {
+func (l *deliveryLog) recordConfirmation(int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range l.batch {
@@ -159,7 +159,7 @@ func (l *deliveryLog) confirm(int) {
 }
 
 // missedIDsLocked returns the IDs of the documents that were written but not delivered.
-func (l *deliveryLog) missedIDs() (ids []string) {
+func (l *deliveryLog) missedIDsLocked() (ids []string) {
 	for id := range l.written {
 		if !l.delivered[id] {
 			ids = append(ids, id)
@@ -170,13 +170,13 @@ func (l *deliveryLog) missedIDs() (ids []string) {
 
 // awaitBatch waits for the first batch that arrives after the time since, from a node for which
 // isFrom returns true. It then discards all recorded arrivals.
-func (l *deliveryLog) awaitBatch(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
+func (l *deliveryLog) awaitBatch(c *nodes.Cluster, since time.Time, isFrom func(node string) bool) (found arrival) {
 	c.WaitUntil("a batch arrives", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && isFrom(a.node) })
+		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(since) && isFrom(a.node) })
 		if i < 0 {
-			return fmt.Errorf("no batch for %v", time.Since(after))
+			return fmt.Errorf("no batch for %v", time.Since(since))
 		}
 		found, l.arrivals = l.arrivals[i], nil
 		return nil

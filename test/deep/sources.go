@@ -73,9 +73,9 @@ func (r *repository) gitFiles(ctx context.Context, args ...string) ([]string, er
 // and marks their tests as covered.
 func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 	packages := map[string]bool{}
-	for _, withTests := range []bool{false, true} {
+	for _, coversTests := range []bool{false, true} {
 		args := []string{"list", "-tags", "invariants", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}"}
-		if !withTests {
+		if !coversTests {
 			args = append(args, "-deps", "-test")
 		}
 		out, err := runCommand(ctx, r.root, "go", append(args, p.packages...)...)
@@ -87,7 +87,7 @@ func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			packages[filepath.ToSlash(relative)] = withTests
+			packages[filepath.ToSlash(relative)] = coversTests
 		}
 	}
 	return slices.ContainsFunc(coveredFiles(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
@@ -116,10 +116,10 @@ func coveredFiles(files []string, packages map[string]bool, paths []string) []st
 		for packageDir != "." && !packageDirs[packageDir] {
 			packageDir = path.Dir(packageDir)
 		}
-		withTests, imported := packages[packageDir]
+		coversTests, coversPackage := packages[packageDir]
 		isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-		isPage := (packageDir == "." || packageDir == "docs") && !strings.HasSuffix(name, ".go")
-		return !imported || isTest && !withTests || isPage
+		isNonCode := (packageDir == "." || packageDir == "docs") && !strings.HasSuffix(name, ".go")
+		return !coversPackage || isTest && !coversTests || isNonCode
 	})
 }
 

@@ -27,7 +27,7 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 // certificate through a DNS hook, and the running server loads the new file.
 //
 // Pebble is the ACME test authority of Let's Encrypt, not the storage engine of that name.
-func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
+func TestPebble_CertCommandWritesCertificateThatServerLoads(t *testing.T) {
 	pebble, dir := acmetest.Start(t), filepath.Join(t.TempDir(), "public")
 	runCertCommand := func(wantCode int, want string, extraArgs ...string) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 
 // The server orders its own certificate, with the HTTP challenge instead of the DNS hook. After a
 // kill, it uses the same certificate and does not order another.
-func TestPebble_ServerOrdersOnce(t *testing.T) {
+func TestPebble_ServerReusesCertificateAfterRestart(t *testing.T) {
 	pebble, dir := acmetest.Start(t), t.TempDir()
 	args := append(pebble.Arguments("db.test"), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Dns.Exec=",
 		"--Security.Certificate.LetsEncrypt.HttpAddress="+pebble.HTTPAddress)

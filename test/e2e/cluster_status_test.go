@@ -82,13 +82,13 @@ func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
 	write("during")
 	c.waitUntil("each node knows what A lacks", func(s *server) bool {
 		got := fetchClusterStatus(t, s)
-		behind := 0
+		laggingLinks := 0
 		for _, l := range got.Databases[0].Links {
 			if l.To == "A" && !l.Connected && l.Pending == 10 && l.PendingBytes >= 10_000 && l.LagInMs > 0 && l.Reason == "Node A does not respond." {
-				behind++
+				laggingLinks++
 			}
 		}
-		return behind == 2 && !got.Nodes[0].Responds && len(got.Events) > 0 && strings.Contains(fmt.Sprint(got.Events), "Node A does not respond")
+		return laggingLinks == 2 && !got.Nodes[0].Responds && len(got.Events) > 0 && strings.Contains(fmt.Sprint(got.Events), "Node A does not respond")
 	})
 
 	if code, out := runBinary(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||

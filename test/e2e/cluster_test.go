@@ -130,7 +130,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 		victim := rng.IntN(len(c.servers))
 		ctx, cancel := context.WithCancel(t.Context())
 		var writers sync.WaitGroup
-		progress := make(chan struct{}, 1000)
+		ackSignals := make(chan struct{}, 1000)
 		for i, s := range c.servers {
 			writers.Go(func() {
 				for n := 0; ctx.Err() == nil; n++ {
@@ -147,18 +147,18 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 					acked[id] = true
 					mu.Unlock()
 					select {
-					case progress <- struct{}{}:
+					case ackSignals <- struct{}{}:
 					default:
 					}
 				}
 			})
 		}
 		for range 50 + rng.IntN(300) {
-			<-progress
+			<-ackSignals
 		}
 		c.servers[victim].kill()
 		for range 50 { // the other nodes keep accepting writes
-			<-progress
+			<-ackSignals
 		}
 		cancel()
 		writers.Wait()
@@ -268,9 +268,9 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 		b.mustRequest(t, "PUT", fmt.Sprint("/databases/Two/docs?id=docs/", i), `{}`)
 	}
 	c.servers = c.servers[1:]
-	deleted := c.servers[1].mustRequest(t, "DELETE", "/admin/databases",
+	deleteResponse := c.servers[1].mustRequest(t, "DELETE", "/admin/databases",
 		`{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
-	if got := string(deleted.field(t, "PendingDeletes")); got != `["B"]` {
+	if got := string(deleteResponse.field(t, "PendingDeletes")); got != `["B"]` {
 		t.Errorf("pending deletes while no replica can receive B's writes = %s, want B", got)
 	}
 	if got, err := b.request(t.Context(), "PUT", "/databases/Two/docs?id=docs/late", `{}`); err != nil || got.status != 410 {

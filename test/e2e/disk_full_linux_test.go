@@ -54,7 +54,7 @@ func TestServer_SurvivesFullDisk(t *testing.T) {
 	if code, out := runBinary(t, "check", disk.dataDir()); code != 0 {
 		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
 	}
-	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", test.refusals, test.recreated, test.longestResume)
+	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", test.totalRefusals, test.recreated, test.longestResume)
 }
 
 // diskFullTest repeatedly fills and frees a disk, and tracks the acknowledged writes.
@@ -63,14 +63,14 @@ type diskFullTest struct {
 	rng    *rand.Rand
 	server *server
 
-	mu         sync.Mutex        // guards the fields below while writers run
-	acked      map[string]string // value of the field V, by document ID
-	sizeBytes  int               // bytes acknowledged in this round
-	refused    []string          // IDs of this round's writes that got an error response
-	unanswered map[string]string // values of this round's writes that got no response, by document ID
+	mu              sync.Mutex        // guards the fields below while writers run
+	acked           map[string]string // value of the field V, by document ID
+	roundAckedBytes int               // bytes acknowledged in this round
+	refusedIDs      []string          // IDs of this round's writes that got an error response
+	unanswered      map[string]string // values of this round's writes that got no response, by document ID
 
-	refusals  int
-	recreated int // how often the database was recreated because it had grown
+	totalRefusals int
+	recreated     int // how often the database was recreated because it had grown
 
 	longestResume map[string]time.Duration // longest time until writes resumed, by scenario
 }
@@ -78,7 +78,7 @@ type diskFullTest struct {
 // runRound fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
 func (f *diskFullTest) runRound(t *testing.T, round int) {
 	t.Helper()
-	f.sizeBytes, f.refused, f.unanswered = 0, nil, map[string]string{}
+	f.roundAckedBytes, f.refusedIDs, f.unanswered = 0, nil, map[string]string{}
 	f.recreateIfGrown(t)
 	f.disk.fillAllBut(t, 1<<20+f.rng.Int64N(6<<20))
 	switch round % 4 {
@@ -106,7 +106,7 @@ func (f *diskFullTest) runRound(t *testing.T, round int) {
 	}
 	f.resolveUnacked(t)
 	f.wantAllAcked(t)
-	f.deleteRound(t, round)
+	f.deleteRoundDocuments(t, round)
 }
 
 // recreateIfGrown replaces the database with an empty one if it has grown to fill most of the disk.
@@ -141,7 +141,7 @@ func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 // writeUntilFull runs fillWriters writers, each of which stops at its first refused write, and
 // waits until refusalsToAwait of them have stopped. If that is less than fillWriters, it then kills
 // the server while the other writers are still active.
-func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusedWriters int) {
+func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusalsToAwait int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), fillTimeout)
 	defer cancel()
@@ -155,10 +155,10 @@ func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusedWriters int) {
 			ended <- struct{}{}
 		})
 	}
-	for range refusedWriters {
+	for range refusalsToAwait {
 		<-ended
 	}
-	if refusedWriters < fillWriters {
+	if refusalsToAwait < fillWriters {
 		f.server.kill()
 	}
 	writers.Wait()
@@ -183,14 +183,14 @@ func (f *diskFullTest) put(ctx context.Context, t *testing.T, id string, rng *ra
 		}
 		return false
 	case resp.status != 201:
-		f.refused = append(f.refused, id)
-		f.refusals++
+		f.refusedIDs = append(f.refusedIDs, id)
+		f.totalRefusals++
 		wantDiskFull(t, "PUT "+id, resp)
 		return false
 	}
 	f.acked[id] = value
-	if f.sizeBytes += len(value); f.sizeBytes > ackedBytesMax {
-		t.Errorf("%d bytes were acknowledged in one round, more than the disk can hold", f.sizeBytes)
+	if f.roundAckedBytes += len(value); f.roundAckedBytes > ackedBytesMax {
+		t.Errorf("%d bytes were acknowledged in one round, more than the disk can hold", f.roundAckedBytes)
 		return false
 	}
 	return true
@@ -254,7 +254,7 @@ func (f *diskFullTest) resolveUnacked(t *testing.T) {
 			f.acked[id] = value
 		}
 	}
-	for _, id := range f.refused {
+	for _, id := range f.refusedIDs {
 		if _, found := loadValueFrom(t, f.server, "Full", id); found {
 			t.Errorf("%s was refused, but is stored", id)
 		}
@@ -275,7 +275,7 @@ func (f *diskFullTest) wantAllAcked(t *testing.T) {
 }
 
 // deleteRoundDocuments deletes most documents of a round, to make space for the next round.
-func (f *diskFullTest) deleteRound(t *testing.T, round int) {
+func (f *diskFullTest) deleteRoundDocuments(t *testing.T, round int) {
 	t.Helper()
 	kept, prefix := 0, fmt.Sprintf("full/%d-", round)
 	for id, value := range f.acked {

@@ -50,8 +50,8 @@ var setupScripts = map[string]string{
 type exampleScript struct {
 	// command is the subcommand whose help has the examples, such as "cluster token". It is empty
 	// for the help of rookery itself.
-	path  string
-	lines []string
+	command string
+	lines   []string
 }
 
 // listedCommand matches a line in the list of subcommands of a help text, and captures the name.
@@ -60,12 +60,12 @@ var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
 // collectExamples returns the examples of a command and of its subcommands. inherited holds the
 // example lines of the parent commands; a help text whose examples only repeat such lines is
 // omitted.
-func collectExamples(t *testing.T, path string, inherited []string) (all []exampleScript) {
+func collectExamples(t *testing.T, command string, inherited []string) (all []exampleScript) {
 	t.Helper()
-	_, help := runBinary(t, append(strings.Fields(path), "--help")...)
+	_, help := runBinary(t, append(strings.Fields(command), "--help")...)
 	_, examples, _ := strings.Cut(help, "\nExamples:\n")
 	examples, _, _ = strings.Cut(examples, "\n\n")
-	s := exampleScript{path: path}
+	s := exampleScript{command: command}
 	for line := range strings.Lines(examples) {
 		s.lines = append(s.lines, strings.TrimSpace(line))
 	}
@@ -74,7 +74,7 @@ func collectExamples(t *testing.T, path string, inherited []string) (all []examp
 	}
 	_, commands, _ := strings.Cut(strings.Replace(help, examples, "", 1), " [command]\n")
 	for _, found := range listedCommand.FindAllStringSubmatch(commands, -1) {
-		all = append(all, collectExamples(t, strings.TrimSpace(path+" "+found[1]), slices.Concat(inherited, s.lines))...)
+		all = append(all, collectExamples(t, strings.TrimSpace(command+" "+found[1]), slices.Concat(inherited, s.lines))...)
 	}
 	return all
 }
@@ -92,7 +92,7 @@ func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 		t.Fatalf("found the examples of only %d commands", len(scripts))
 	}
 	for _, s := range scripts {
-		t.Run(strings.TrimSpace("rookery "+s.path), func(t *testing.T) {
+		t.Run(strings.TrimSpace("rookery "+s.command), func(t *testing.T) {
 			t.Parallel()
 			s.run(t)
 		})
@@ -105,11 +105,11 @@ func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 func (s exampleScript) run(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
-	url, spare := s.setUp(t, dir)
+	url, spareURLOrPID := s.setUp(t, dir)
 	replacer := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0",
 		"rookery demo", "rookery demo --url http://127.0.0.1:0",
-		"http://127.0.0.1:8080", url, "https://localhost:8080", url, "http://127.0.0.1:8081", spare, " /backups", " "+dir+"/backups")
-	script := "U=" + url + " D=" + url + "/Northwind\n" + setupScripts[s.path] + "\nset -x\n"
+		"http://127.0.0.1:8080", url, "https://localhost:8080", url, "http://127.0.0.1:8081", spareURLOrPID, " /backups", " "+dir+"/backups")
+	script := "U=" + url + " D=" + url + "/Northwind\n" + setupScripts[s.command] + "\nset -x\n"
 lines:
 	for _, line := range s.lines {
 		for part, reason := range skippedExamples {
@@ -129,7 +129,7 @@ lines:
 		if strings.Contains(line, "node replace") {
 			// "node replace" requires a node that the cluster knows to be down, so kill the node
 			// and retry until the cluster has noticed.
-			rewritten = "kill -9 " + spare + "; until " + rewritten + "; do sleep 0.2; done"
+			rewritten = "kill -9 " + spareURLOrPID + "; until " + rewritten + "; do sleep 0.2; done"
 		}
 		script += rewritten + "\n"
 	}
@@ -153,7 +153,7 @@ lines:
 // setUp starts the servers that the examples need, and returns the URL of the first. spareURLOrPID
 // is set only for the commands that need a cluster. For "cluster" it is the URL of a server that
 // the examples add to the cluster, and for the others the process ID of a node that may be killed.
-func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
+func (s exampleScript) setUp(t *testing.T, dir string) (url, spareURLOrPID string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
 	createSampleDatabase := func(database string, flags ...string) {
@@ -173,13 +173,13 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 		// The address has no scheme, which tests that the command chooses https when it is given a
 		// certificate.
 		createSampleDatabase(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
-	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.path):
+	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.command):
 		c := startCluster(t, 3)
-		url, spare = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)
+		url, spareURLOrPID = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)
 		createSampleDatabase(url+"/Northwind", "--replicas=3")
-		switch s.path {
+		switch s.command {
 		case "cluster":
-			spare = startServer(t, t.TempDir()).url
+			spareURLOrPID = startServer(t, t.TempDir()).url
 		case "cluster recover":
 			for _, node := range c.servers {
 				node.kill()
@@ -198,5 +198,5 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 		demo.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 		url = startCommand(t, demo).url
 	}
-	return url, spare
+	return url, spareURLOrPID
 }

@@ -27,7 +27,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	t.Setenv("GODEBUG", "asyncpreemptoff=1")
 	s := startServer(t, dir, encryptionArgs...)
 	createEncryptedDatabase(t, s, "Secret")
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	// Send a request that uses no keys, to make sure that the previous transaction has ended.
 	s.mustRequest(t, "GET", "/build/version", "")
 	for name, text := range map[string]string{"database key": key, "master key": string(master)} {

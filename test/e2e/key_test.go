@@ -58,7 +58,7 @@ func createEncryptedDatabase(t *testing.T, s *server, name string) {
 
 // wantDocumentReadable checks that the server returns, decrypted, the document that
 // createEncryptedDatabase stored in the database name.
-func wantEncryptedDocument(t *testing.T, s *server, name string) {
+func wantDocumentReadable(t *testing.T, s *server, name string) {
 	t.Helper()
 	if resp := s.mustRequest(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(resp.body, []byte(plaintextMarker)) {
 		t.Errorf("document in database %s = %s, want it to contain the marker", name, resp.body)
@@ -136,7 +136,7 @@ func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 		t.Errorf("key store with a different key: exit code %d, want 1: %s", code, stderr)
 	}
 	s = startServer(t, dir)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 	if out := mustRun(t, "", nil, "check", dir); !strings.Contains(out, "0 problems") {
 		t.Errorf("check printed %s, want 0 problems", out)
@@ -151,7 +151,7 @@ func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 		t.Error("salvage with the printed key finds nothing")
 	}
 	s = startServer(t, dir)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 }
 
@@ -189,8 +189,8 @@ func TestKey_RotateReplacesMasterKey(t *testing.T) {
 		t.Fatalf("after the rotation, want a different valid master key; error: %v", err)
 	}
 	s = startServer(t, dir)
-	wantEncryptedDocument(t, s, "One")
-	wantEncryptedDocument(t, s, "Two")
+	wantDocumentReadable(t, s, "One")
+	wantDocumentReadable(t, s, "Two")
 	stopServer(t, s)
 	// The old master key no longer works.
 	if err := os.WriteFile(master, before, 0o600); err != nil {
@@ -223,17 +223,17 @@ func TestKey_RotateExternalMasterKey(t *testing.T) {
 	}
 	mustRun(t, "", nil, "key", "rotate", "--to", file, dataDirArg)
 	s = startServer(t, dir)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 
 	t.Setenv("ROOKERY_MASTER_KEY", "")
 	keyPathArg := "--Security.MasterKey.Path=" + file
 	s = startServer(t, dir, keyPathArg)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 	mustRun(t, "", nil, "key", "rotate", "--finish", dataDirArg, keyPathArg)
 	s = startServer(t, dir, keyPathArg)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 	if code, _, stderr := runWithInput(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show",
 		dataDirArg); code == 0 || !strings.Contains(stderr, "wrapped under master key") {

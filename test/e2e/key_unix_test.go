@@ -11,7 +11,7 @@ import (
 
 // masterKeyProgramFlag writes script to an executable file, and returns the flag that makes the
 // server run this file to get its master key.
-func masterKeyProgram(t *testing.T, script string) string {
+func masterKeyProgramFlag(t *testing.T, script string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "keeper")
 	if err := os.WriteFile(name, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
@@ -29,7 +29,7 @@ func masterKeyProgram(t *testing.T, script string) string {
 func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 	dir := t.TempDir()
 	key := strings.TrimSpace(mustRun(t, "", nil, "key", "generate"))
-	workingProgram := masterKeyProgram(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
+	workingProgram := masterKeyProgramFlag(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
 	arguments := "--Security.MasterKey.Exec.Arguments=production"
 	s := startServer(t, dir, append([]string{workingProgram, arguments}, encryptionArgs...)...)
 	createEncryptedDatabase(t, s, "Secret")
@@ -39,12 +39,12 @@ func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 		t.Error("a master key file was created although a program supplies the key")
 	}
 	s = startServer(t, dir, workingProgram, arguments)
-	wantEncryptedDocument(t, s, "Secret")
+	wantDocumentReadable(t, s, "Secret")
 	stopServer(t, s)
 
 	wantUnavailable := func(script string, words ...string) {
 		t.Helper()
-		s := startServer(t, dir, masterKeyProgram(t, script), "--Security.MasterKey.Exec.TimeoutInSec=1")
+		s := startServer(t, dir, masterKeyProgramFlag(t, script), "--Security.MasterKey.Exec.TimeoutInSec=1")
 		s.mustRequest(t, "GET", "/databases/Plain/stats", "")
 		resp, err := s.request(t.Context(), "GET", "/databases/Secret/docs?id=a", "")
 		if err != nil || resp.status != 503 {

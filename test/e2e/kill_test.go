@@ -54,7 +54,7 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	for loop := range loops {
 		h.writeUntilKilled(t, s, loop, 1+rng.IntN(600))
 		s = startServer(t, dir)
-		h.checkIteration(t, s, loop, rng)
+		h.checkAfterRestart(t, s, loop, rng)
 		if t.Failed() {
 			return
 		}
@@ -90,20 +90,20 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	var acked atomic.Int64
-	enough := make(chan struct{})
+	killNow := make(chan struct{})
 	var once sync.Once
 	var writers sync.WaitGroup
 	for w := range killWriters {
 		writers.Go(func() {
 			for n := 0; h.write(ctx, t, s, loop, w, n); n++ {
 				if acked.Add(1) >= int64(writes) {
-					once.Do(func() { close(enough) })
+					once.Do(func() { close(killNow) })
 				}
 			}
-			once.Do(func() { close(enough) }) // a writer that has failed must not leave the test waiting
+			once.Do(func() { close(killNow) }) // a writer that has failed must not leave the test waiting
 		})
 	}
-	<-enough
+	<-killNow
 	s.kill()
 	writers.Wait()
 	if got := acked.Load(); got < int64(writes) && !t.Failed() {
@@ -171,7 +171,7 @@ func (h *writeHistory) set(m map[string]string, id, value string) {
 // checkAfterRestart verifies the documents that were written in the given loop, all pairs, and a
 // sample of older documents. A write that was in flight at the kill must be either complete or
 // absent.
-func (h *writeHistory) checkIteration(t *testing.T, s *server, loop int, rng *rand.Rand) {
+func (h *writeHistory) checkAfterRestart(t *testing.T, s *server, loop int, rng *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)
 	for id, value := range h.acked {

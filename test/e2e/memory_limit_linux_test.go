@@ -53,28 +53,28 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			l.run(t, documents, nil)
 			took := time.Since(startedAt)
 			l.wantAckedBatches(t)
-			resident, anonymous := l.server.residentPeak(), l.peak.Load()
+			resident, anonymous := l.server.residentPeak(), l.peakAnonymous.Load()
 			if anonymous > mib<<20 {
 				t.Errorf("%d MiB of anonymous memory, %d are allowed", anonymous>>20, mib)
 			}
 			t.Logf("%d documents in %v; %d MiB anonymous, %d MiB resident at the peak with mapped files",
-				l.count(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
+				l.ackedDocuments(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
 			for round := range rounds {
 				l.run(t, 1<<30, func() { l.starveMemory(t, round) })
 				l.server = start()
 				l.wantAckedBatches(t)
 			}
-			t.Logf("out of memory %d times, killed %d times; %d documents", l.oomExits, l.killed, l.count())
+			t.Logf("out of memory %d times, killed %d times; %d documents", l.oomExits, l.killed, l.ackedDocuments())
 		})
 	}
 }
 
 // startConfined starts the server on dir, with a kernel limit on its private memory. It also makes
 // thread stacks small, because the limit counts a whole stack whether or not it is used.
-func startConfined(t *testing.T, limit int64, dir string, extraArgs ...string) *server {
+func startConfined(t *testing.T, limitBytes int64, dir string, extraArgs ...string) *server {
 	t.Helper()
 	cmd := binaryCommand(t, append(serveArgs(dir), extraArgs...)...)
-	args := append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), "sh", "-c", fmt.Sprintf(`ulimit -s 1024 && ulimit -d %d && exec "$@"`, limit>>10), "sh")
+	args := append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), "sh", "-c", fmt.Sprintf(`ulimit -s 1024 && ulimit -d %d && exec "$@"`, limitBytes>>10), "sh")
 	return startCommand(t, exec.Command(args[0], append(args[1:], cmd.Args...)...))
 }
 
@@ -92,19 +92,19 @@ func (s *server) processBytes(name string) int64 {
 
 // importLoad runs writers that number their batches, and tracks which batches were acknowledged.
 type importLoad struct {
-	server *server
-	acked  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
-	peak   atomic.Int64                // highest anonymous memory of the server so far, in bytes
+	server        *server
+	ackedBatches  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
+	peakAnonymous atomic.Int64                // highest anonymous memory of the server so far, in bytes
 	// oomExits counts how often the server exited after its limit was lowered, and killed how often
 	// it survived and had to be killed.
 	oomExits, killed int
 }
 
 // ackedDocuments returns the number of acknowledged documents.
-func (l *importLoad) count() int64 {
+func (l *importLoad) ackedDocuments() int64 {
 	var batches int64
-	for w := range l.acked {
-		batches += l.acked[w].Load()
+	for w := range l.ackedBatches {
+		batches += l.ackedBatches[w].Load()
 	}
 	return batches * importBatchDocs
 }
@@ -118,7 +118,7 @@ func (l *importLoad) run(t *testing.T, documents int, crash func()) {
 	var writers, readers sync.WaitGroup
 	for w := range importWriters {
 		writers.Go(func() {
-			for ctx.Err() == nil && l.count() < int64(documents) && l.put(ctx, t, w, crash != nil) {
+			for ctx.Err() == nil && l.ackedDocuments() < int64(documents) && l.putNextBatch(ctx, t, w, crash != nil) {
 			}
 		})
 	}
@@ -128,7 +128,7 @@ func (l *importLoad) run(t *testing.T, documents int, crash func()) {
 	}
 	readers.Go(func() {
 		for ; readCtx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			l.peak.Store(max(l.peak.Load(), l.server.processBytes("RssAnon")))
+			l.peakAnonymous.Store(max(l.peakAnonymous.Load(), l.server.processBytes("RssAnon")))
 		}
 	})
 	if crash != nil {
@@ -141,9 +141,9 @@ func (l *importLoad) run(t *testing.T, documents int, crash func()) {
 
 // putNextBatch writes the next batch of writer w. It returns false if the write fails, which also
 // fails the test unless the connection failed and crashExpected is set.
-func (l *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
+func (l *importLoad) putNextBatch(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
 	t.Helper()
-	number := l.acked[w].Load()
+	number := l.ackedBatches[w].Load()
 	var body strings.Builder
 	body.WriteString(`{"Commands":[`)
 	for n := range importBatchDocs {
@@ -162,7 +162,7 @@ func (l *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected
 		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
 		return false
 	}
-	l.acked[w].Add(1)
+	l.ackedBatches[w].Add(1)
 	return true
 }
 
@@ -171,7 +171,7 @@ func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 	t.Helper()
 	for ctx.Err() == nil {
 		w := rng.IntN(importWriters)
-		batches := l.acked[w].Load()
+		batches := l.ackedBatches[w].Load()
 		if batches == 0 {
 			continue
 		}
@@ -190,7 +190,7 @@ func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 // waits for it to exit. It kills a server that survives for oomTimeout.
 func (l *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
-	for from := l.count(); l.count() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {
+	for from := l.ackedDocuments(); l.ackedDocuments() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {
 		select {
 		case <-l.server.exited:
 			t.Errorf("the server exited unexpectedly:\n%s", tail(l.server.log()))
@@ -219,8 +219,8 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 // ones, and at most importWriters more, which were in flight when the server exited.
 func (l *importLoad) wantAckedBatches(t *testing.T) {
 	t.Helper()
-	for w := range l.acked {
-		last := l.acked[w].Load() - 1
+	for w := range l.ackedBatches {
+		last := l.ackedBatches[w].Load() - 1
 		for n := 0; n < importBatchDocs && last >= 0; n += importBatchDocs / 5 {
 			id := fmt.Sprintf("import/%d-%d-%d", w, last, n)
 			if got, found := loadValueFrom(t, l.server, "Import", id); !found || got != strconv.FormatInt(last, 10) {
@@ -230,7 +230,7 @@ func (l *importLoad) wantAckedBatches(t *testing.T) {
 	}
 	var stats struct{ CountOfDocuments int64 }
 	l.server.mustRequest(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
-	got, acked := stats.CountOfDocuments, l.count()
+	got, acked := stats.CountOfDocuments, l.ackedDocuments()
 	if got < acked || got > acked+importWriters*importBatchDocs || got%importBatchDocs != 0 {
 		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, acked, importBatchDocs)
 	}

@@ -97,7 +97,7 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 		before.Anonymous, peak, after.Anonymous, after.Resident, after.Explained)
 }
 
-func TestServer_DerivesProfileFromMemoryLimit(t *testing.T) {
+func TestServer_DerivesFlushThresholdsFromMemoryLimit(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.LimitInMb=128")
 	got := s.memoryStats(t)
 	if got.Limit.Bytes != 128<<20 || got.Limit.Source != "setting" || got.Profile.FlushAbove != 4<<20 || got.Profile.MaxUnflushed != 32<<20 {
@@ -129,12 +129,12 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	arg := fmt.Sprintf("--Memory.LimitInMb=%d", limit>>20)
 	s := startServer(t, dir, arg)
 	s.createDatabase(t, "Peak")
-	const clients, batches, batch = 4, 20, 200
+	const clients, batches, batchDocs = 4, 20, 200
 	var writers sync.WaitGroup
 	for c := range clients {
 		writers.Go(func() {
 			for b := range batches {
-				s.putBatch(t, c, b, batch)
+				s.putBatch(t, c, b, batchDocs)
 			}
 		})
 	}
@@ -149,7 +149,7 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	s = startServer(t, dir, arg)
 	var stats struct{ CountOfDocuments int }
 	s.mustRequest(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)
-	if want := clients*batches*batch + 2*8; stats.CountOfDocuments != want {
+	if want := clients*batches*batchDocs + 2*8; stats.CountOfDocuments != want {
 		t.Errorf("%d documents after a kill, want %d", stats.CountOfDocuments, want)
 	}
 }
@@ -157,7 +157,7 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 // putBatch writes count documents of about 1 KB to the database "Peak" in one request. Their IDs
 // are small/<client>-<batch>-<i>, so calls with a different client or batch write different
 // documents.
-func (s *server) putBatch(t *testing.T, client, number, count int) {
+func (s *server) putBatch(t *testing.T, client, batch, count int) {
 	t.Helper()
 	var body strings.Builder
 	body.WriteString(`{"Commands":[`)
@@ -166,7 +166,7 @@ func (s *server) putBatch(t *testing.T, client, number, count int) {
 			body.WriteString(",")
 		}
 		fmt.Fprintf(&body, `{"Type":"PUT","Id":"small/%d-%d-%d","Document":{"Text":%q,"@metadata":{"@collection":"Small"}}}`,
-			client, number, i, strings.Repeat("y", 1000))
+			client, batch, i, strings.Repeat("y", 1000))
 	}
 	body.WriteString("]}")
 	resp, err := s.request(t.Context(), "POST", "/databases/Peak/bulk_docs", body.String())

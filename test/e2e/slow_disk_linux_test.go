@@ -48,15 +48,15 @@ func newThrottle(t *testing.T, dir string) throttle {
 			t.Errorf("remove the cgroup: %v", err)
 		}
 	})
-	if err := cgroup.limit(throttledBytesPerSecond); err != nil {
+	if err := cgroup.setWriteRate(throttledBytesPerSecond); err != nil {
 		t.Skipf("the disk %s cannot be made slow: %v", cgroup.device, err)
 	}
 	return cgroup
 }
 
 // setWriteRate limits the rate at which the cgroup may write to the disk; 0 means no limit.
-func (g throttle) limit(bytes int) error {
-	return os.WriteFile(filepath.Join(g.dir, "blkio.throttle.write_bps_device"), fmt.Appendf(nil, "%s %d", g.device, bytes), 0)
+func (g throttle) setWriteRate(bytesPerSecond int) error {
+	return os.WriteFile(filepath.Join(g.dir, "blkio.throttle.write_bps_device"), fmt.Appendf(nil, "%s %d", g.device, bytesPerSecond), 0)
 }
 
 // add moves a process into the group.
@@ -76,26 +76,26 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	s := startServer(t, dir, "--Logs.Mode=Operations")
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, cachedReads)
-	normalLatency := measure(func() { s.put(t, "before", "x") })
+	normalLatency := measure(func() { s.putValue(t, "before", "x") })
 	if err := cgroup.add(s.cmd.Process.Pid); err != nil {
 		t.Skipf("cannot move a process into the cgroup: %v", err)
 	}
 
-	removeLimit := func() { _ = cgroup.limit(0) }
+	removeLimit := func() { _ = cgroup.setWriteRate(0) }
 	defer removeLimit() // also if the test fails, because a process that is blocked on the disk cannot be killed
 	stallStart := time.Now()
 	text := randomText(rand.New(rand.NewPCG(5, 0)), stallingBytes)
-	written := make(chan time.Duration, 1)
-	go func() { written <- measure(func() { s.put(t, "stalling", text) }) }()
-	reads, logged, hinted := s.readWhileSlow(t, stallStart, written)
+	writeDone := make(chan time.Duration, 1)
+	go func() { writeDone <- measure(func() { s.putValue(t, "stalling", text) }) }()
+	readLatencies, loggedAfter, hintedAfter := s.readWhileSlow(t, stallStart, writeDone)
 	removeLimit()
-	took := <-written
-	if len(reads) == 0 || logged == 0 || hinted == 0 {
-		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.log()))
+	took := <-writeDone
+	if len(readLatencies) == 0 || loggedAfter == 0 || hintedAfter == 0 {
+		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(readLatencies), loggedAfter, hintedAfter, tail(s.log()))
 	}
-	slices.Sort(reads)
+	slices.Sort(readLatencies)
 	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
-		normalLatency, took, len(reads), reads[len(reads)/2], reads[len(reads)*99/100], logged, hinted)
+		normalLatency, took, len(readLatencies), readLatencies[len(readLatencies)/2], readLatencies[len(readLatencies)*99/100], loggedAfter, hintedAfter)
 	s.kill()
 	s = startServer(t, dir)
 	if got, _ := loadValueFrom(t, s, "Peak", "stalling"); got != text {
@@ -104,7 +104,7 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 }
 
 // putValue stores a document with value in its field V in the database "Peak".
-func (s *server) put(t *testing.T, id, value string) {
+func (s *server) putValue(t *testing.T, id, value string) {
 	t.Helper()
 	resp, err := s.request(t.Context(), "PUT", "/databases/Peak/docs?id="+id, fmt.Sprintf(`{"V":%q}`, value))
 	if err != nil || resp.status != 201 {
@@ -116,25 +116,25 @@ func (s *server) put(t *testing.T, id, value string) {
 // a performance hint, or until warningTimeout. It returns the read latencies, and the time from
 // stallStart until each report, which is 0 if there was no report. It fails the test if the stalled
 // write finishes first, which it sees from a value in writeDone.
-func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
+func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, writeDone chan time.Duration) (readLatencies []time.Duration, loggedAfter, hintedAfter time.Duration) {
 	t.Helper()
-	for i := 0; (logged == 0 || hinted == 0) && time.Since(stallStart) < warningTimeout; i++ {
-		reads = append(reads, measure(func() {
+	for i := 0; (loggedAfter == 0 || hintedAfter == 0) && time.Since(stallStart) < warningTimeout; i++ {
+		readLatencies = append(readLatencies, measure(func() {
 			s.mustRequest(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "")
 		}))
-		if logged == 0 && strings.Contains(s.log(), "disk operation hangs") {
-			logged = time.Since(stallStart)
+		if loggedAfter == 0 && strings.Contains(s.log(), "disk operation hangs") {
+			loggedAfter = time.Since(stallStart)
 		}
 		hints := s.mustRequest(t, "GET", "/databases/Peak/debug/performance-hints", "")
-		if hinted == 0 && strings.Contains(string(hints.body), `"SlowIO"`) {
-			hinted = time.Since(stallStart)
+		if hintedAfter == 0 && strings.Contains(string(hints.body), `"SlowIO"`) {
+			hintedAfter = time.Since(stallStart)
 		}
-		if len(written) > 0 {
+		if len(writeDone) > 0 {
 			t.Error("the write finished before the server reported the slow disk")
-			return reads, logged, hinted
+			return readLatencies, loggedAfter, hintedAfter
 		}
 	}
-	return reads, logged, hinted
+	return readLatencies, loggedAfter, hintedAfter
 }
 
 // measure returns how long fn takes.

@@ -30,12 +30,12 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(out)) {
-		name, dir, found := strings.Cut(strings.TrimSpace(line), " ")
+		importPath, dir, found := strings.Cut(strings.TrimSpace(line), " ")
 		if !found {
 			continue
 		}
-		t.Run(path.Base(name), func(t *testing.T) {
-			suite := buildSuite(t, name, root)
+		t.Run(path.Base(importPath), func(t *testing.T) {
+			suite := buildSuite(t, importPath, root)
 			peak := runWithMemoryLimit(t, limit, dir, suite, "-test.short", "-test.timeout=150s")
 			if peak > limit {
 				t.Errorf("%d MiB of memory at the peak, %d are allowed", peak>>20, limit>>20)
@@ -47,10 +47,10 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 
 // buildSuite compiles the tests of a package, and returns the path of the test binary. This is a
 // separate step because compiling needs more memory than the limit.
-func buildSuite(t *testing.T, name, root string) string {
+func buildSuite(t *testing.T, importPath, root string) string {
 	t.Helper()
 	suite := filepath.Join(t.TempDir(), "suite")
-	build := exec.Command("go", "test", "-c", "-tags", "invariants", "-o", suite, name)
+	build := exec.Command("go", "test", "-c", "-tags", "invariants", "-o", suite, importPath)
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

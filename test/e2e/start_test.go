@@ -105,7 +105,7 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 // versions; see docs/format.
 func raiseFormatVersion(t *testing.T, dir string) int {
 	t.Helper()
-	const versionOff, checkOff, headerBytes = 8, 4088, 4096
+	const versionOffset, checksumOffset, headerBytes = 8, 4088, 4096
 	count := 0
 	walkFiles(t, dir, func(name string) {
 		if !strings.HasPrefix(filepath.Base(name), "header.") {
@@ -115,8 +115,8 @@ func raiseFormatVersion(t *testing.T, dir string) int {
 		if err != nil || len(b) != headerBytes {
 			t.Fatalf("read %s: %d bytes, %v", name, len(b), err)
 		}
-		binary.LittleEndian.PutUint32(b[versionOff:], 999)
-		binary.LittleEndian.PutUint64(b[checkOff:], xxh3.Hash(b[:checkOff]))
+		binary.LittleEndian.PutUint32(b[versionOffset:], 999)
+		binary.LittleEndian.PutUint64(b[checksumOffset:], xxh3.Hash(b[:checksumOffset]))
 		if err := os.WriteFile(name, b, 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -204,15 +204,15 @@ func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + index.proxy.Address}}, nil)
 	})
-	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 1, 2), sqlOrderPut("orders/2", 0, 3)), nil))
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(orderPutCommand("orders/1", 0, 1, 2), orderPutCommand("orders/2", 0, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
 		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + index.name + "', { Total })"},
 	}}, nil))
 	outside.Await(t, "entries arrive", func() error { return index.checkContents("orders/1=1 orders/1=2 orders/2=3") })
 
-	owner := sqlTaskOwner(t, c)
+	owner := awaitTaskOwner(t, c)
 	c.Kill(owner)
 	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs",
-		nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
+		nodes.Batch(orderPutCommand("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
 	outside.Await(t, "another node takes over", func() error { return index.checkContents("orders/1=4") })
 }

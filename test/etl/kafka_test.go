@@ -85,18 +85,18 @@ orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_ty
 
 func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	o := kafkaOptions(startKafka(t))
-	old := beginDestination(t, kafka.NewDestination, o)
-	must(t, renderAndLoad(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
+	former := beginDestination(t, kafka.NewDestination, o)
+	must(t, renderAndLoad(t, former, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
 	owner := beginDestination(t, kafka.NewDestination, o)
-	wantUnavailable(t, renderAndLoad(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
-	if report := old.Check(t.Context()); !report.Reachable { // Check does not fence the current producer
+	wantUnavailable(t, renderAndLoad(t, former, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
+	if report := former.Check(t.Context()); !report.Reachable { // Check does not fence the current producer
 		t.Fatal(report.Error)
 	}
 	must(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
 
 	// The former owner does not know yet that it was replaced. Its Begin fences the new owner in
 	// turn.
-	_, err := old.Begin(t.Context(), 1)
+	_, err := former.Begin(t.Context(), 1)
 	must(t, err)
 	wantUnavailable(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
 	_, err = owner.Begin(t.Context(), 2)
@@ -179,18 +179,18 @@ func TestKafka_ConsumerStartsAtStoredOrConfiguredOffset(t *testing.T) {
 	first := openAt(consume.Offsets{}, "group.id=g")
 	logID := wantMessages(t, first, "a b")[0].Place.Log
 	must(t, first.Acknowledge(t.Context()))
-	latest, restarted := openAt(consume.Offsets{}, "auto.offset.reset=latest"), openAt(consume.Offsets{Start: consume.Latest})
+	latestByOption, latestByStart := openAt(consume.Offsets{}, "auto.offset.reset=latest"), openAt(consume.Offsets{Start: consume.Latest})
 	produce("c")
-	wantMessages(t, latest, "c")
-	wantMessages(t, restarted, "c")
+	wantMessages(t, latestByOption, "c")
+	wantMessages(t, latestByStart, "c")
 	wantMessages(t, openAt(consume.Offsets{}, "group.id=g"), "c")
 	wantMessages(t, openAt(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
 	wantMessages(t, openAt(consume.Offsets{Log: logID, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
 	wantMessages(t, openAt(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
 
-	beyond := map[string]consume.Offsets{"t": {Log: logID, Next: map[int32]int64{0: 9}}}
+	offsetBeyondEnd := map[string]consume.Offsets{"t": {Log: logID, Next: map[int32]int64{0: 9}}}
 	first.Close()
-	wantUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
+	wantUnavailable(t, first.Open(t.Context(), offsetBeyondEnd), "has lost records")
 }
 
 // By default the client library would continue at another offset, and the sink would not report the
@@ -223,7 +223,7 @@ func TestKafka_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
 	broker := startKafka(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
 		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"),
 		kfake.User("PLAIN", "reader", "hunter2", mayRead))
-	authority := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
+	caOption := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 	optionsForUser := func(mechanism, user string, extra ...string) load.Options {
 		return kafkaOptions(broker,
 			append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, extra...)...)
@@ -239,12 +239,12 @@ func TestKafka_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
 			}
 		}
 	}
-	wantReport(optionsForUser("SCRAM-SHA-512", "all", authority), "Reachable:true", "Missing:[]")
-	wantReport(optionsForUser("SCRAM-SHA-256", "too", authority), "Reachable:true", "Missing:[]")
+	wantReport(optionsForUser("SCRAM-SHA-512", "all", caOption), "Reachable:true", "Missing:[]")
+	wantReport(optionsForUser("SCRAM-SHA-256", "too", caOption), "Reachable:true", "Missing:[]")
 	wantReport(optionsForUser("SCRAM-SHA-512", "all"), "unknown authority")
-	wantReport(optionsForUser("PLAIN", "reader", authority, "sasl.password=hunter3"), "Reachable:false")
-	wantReport(optionsForUser("PLAIN", "reader", authority), `may not write to topic "t"`, `transactional ID "rookery-task"`)
-	o := optionsForUser("SCRAM-SHA-512", "all", authority)
+	wantReport(optionsForUser("PLAIN", "reader", caOption, "sasl.password=hunter3"), "Reachable:false")
+	wantReport(optionsForUser("PLAIN", "reader", caOption), `may not write to topic "t"`, `transactional ID "rookery-task"`)
+	o := optionsForUser("SCRAM-SHA-512", "all", caOption)
 	o.Targets = []string{"absent"}
 	wantReport(o, `Topic "absent" does not exist`)
 	o.Policy.AllowLoopback = false

@@ -45,8 +45,8 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	defer d.Close()
 	_, err = d.Begin(t.Context(), 1)
 	must(t, err)
-	orderChange := func(id string, at int64, year string, freights ...string) load.Change {
-		c := load.Change{ID: id, LastModified: time.UnixMicro(at), Replaces: true, Deleted: len(freights) == 0}
+	orderChange := func(id string, modifiedMicros int64, year string, freights ...string) load.Change {
+		c := load.Change{ID: id, LastModified: time.UnixMicro(modifiedMicros), Replaces: true, Deleted: len(freights) == 0}
 		for _, freight := range freights {
 			row := newRow(t, "Sales", fmt.Sprintf(`{"Company":"é","Freight":%s,"Lines":[1],"At":"2026-05-01T10:00:00Z"}`, freight))
 			row.Partitions = []load.Partition{{Name: "year", Value: year}}
@@ -70,7 +70,7 @@ func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
 	})
-	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1997, 1, 2), sqlOrderPut("orders/2", 1998, 3)), nil))
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(orderPutCommand("orders/1", 1997, 1, 2), orderPutCommand("orders/2", 1998, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
 		"Name": "sales", "ConnectionStringName": "lake", "RunFrequency": "* * * * *", "MentorNode": nodes.Tag(0),
 		"OlapTables": []nodes.Object{{"TableName": "Sales", "Columns": nodes.Object{"Freight": "double"}}},
@@ -91,6 +91,6 @@ func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 		})
 	}
 	awaitSales("orders/1,a,1.0 orders/1,a,2.0 orders/2,a,3.0")
-	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1999, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(orderPutCommand("orders/1", 1999, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
 	awaitSales("orders/1,a,4.0") // the task runs once a minute
 }

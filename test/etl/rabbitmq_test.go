@@ -91,7 +91,7 @@ func declareRabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string 
 // The destination declares its queue, and sends a repeated batch with the same message ID. A
 // consumer receives messages again until it acknowledges them, and reports an error once the queue
 // is deleted.
-func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
+func TestRabbitMQ_DeliversAtLeastOnceWithStableMessageIDs(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	name := newName()
 	o := rabbitOptions("amqp://all:hunter2@"+address, name)
@@ -139,7 +139,7 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	must(t, err)
 	must(t, ch.Confirm(false))
 	const messages = consume.BatchMax + 100
-	for other, want := range map[string]string{
+	for failingQueue, want := range map[string]string{
 		"missing": "does not exist", stream: "is a stream", exclusive: "exclusive use", deleted: deleted,
 	} {
 		queue := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"})
@@ -150,13 +150,13 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 		}
 		confirm.Wait()
 		o := rabbitOptions("amqp://all:hunter2@" + address)
-		c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, other}, Node: o.Node})
+		c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, failingQueue}, Node: o.Node})
 		must(t, err)
 		t.Cleanup(c.Close)
 		ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
 		t.Cleanup(cancel)
 		err = c.Open(ctx, nil)
-		if other == deleted {
+		if failingQueue == deleted {
 			_, err := ch.QueueDelete(deleted, false, false, false)
 			must(t, err)
 		}

@@ -25,7 +25,7 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 			"GRANT REFERENCES ON items TO NAME; GRANT REFERENCES ON log TO NAME" + s.byDialect("; REVOKE CREATE ON SCHEMA public FROM PUBLIC", ""))
 		wantReport := func(o load.Options, guarantee load.Guarantee, note string, missing ...string) load.Report {
 			t.Helper()
-			r := db.open(o).Check(t.Context())
+			r := db.newDestination(o).Check(t.Context())
 			if !r.Reachable || !regexp.MustCompile(`^\w+ [\d.]+$`).MatchString(r.Server) || r.Guarantee != guarantee || len(r.Missing) != len(missing) ||
 				!strings.Contains(r.Note, note) || note == "" && r.Note != "" {
 				t.Fatalf("Check() = %+v, want guarantee %s, note %q and missing %q", r, guarantee, note, missing)
@@ -78,28 +78,28 @@ func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 		wantConnect := func(o load.Options, text, wantError string) {
 			t.Helper()
 			o.Connection.ConnectionString = text
-			if r := db.open(o).Check(t.Context()); r.Reachable != (wantError == "") ||
+			if r := db.newDestination(o).Check(t.Context()); r.Reachable != (wantError == "") ||
 				!strings.Contains(r.Error, wantError) || r.Reachable && r.Guarantee != load.ExactlyOnce {
 				t.Errorf("%s: got %+v, want the error %q", text, r, wantError)
 			}
 		}
-		o, base, authority := db.options(), db.connectionString(), s.byDialect(";Root Certificate=", ";SslCa=")
+		o, base, caOption := db.options(), db.connectionString(), s.byDialect(";Root Certificate=", ";SslCa=")
 		certificate, _ := sqlIdentity()
-		other, _ := newSQLIdentity()
+		otherCertificate, _ := newSQLIdentity()
 		wantConnect(o, base, "")
 		wantConnect(o, (&url.URL{Scheme: s.byDialect("postgres", "mysql"), User: url.UserPassword(db.name, sqlPassword), Host: db.proxy.Address, Path: db.name}).String(),
 			"")
 		wantConnect(o, base+";Password=", s.byDialect("password authentication failed", "Access denied"))
 		wantConnect(o, base+";SSL Mode="+s.byDialect("Require", "Required"), "")
 		wantConnect(o, base+";SSL Mode=VerifyFull", "certificate")
-		wantConnect(o, base+";SSL Mode=VerifyFull"+authority+certificate, "")
-		wantConnect(o, base+";SSL Mode=VerifyCA"+authority+certificate, "")
-		wantConnect(o, base+";SSL Mode=VerifyCA"+authority+other, "certificate")
+		wantConnect(o, base+";SSL Mode=VerifyFull"+caOption+certificate, "")
+		wantConnect(o, base+";SSL Mode=VerifyCA"+caOption+certificate, "")
+		wantConnect(o, base+";SSL Mode=VerifyCA"+caOption+otherCertificate, "certificate")
 		wantConnect(o, base+";Host=db.example", "must not look up db.example")
 		wantConnect(o, base+";Host=db.example,127.0.0.1", "")
 		o.Policy = egress.Policy{}
 		wantConnect(o, base, "AllowLoopback")
-		if _, err := db.query("SELECT task FROM rookery_position"); err == nil {
+		if _, err := db.adminQuery("SELECT task FROM rookery_position"); err == nil {
 			t.Errorf("%s: Check created the table rookery_position, but must change nothing", s.Name)
 		}
 	}

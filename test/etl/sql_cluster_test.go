@@ -54,7 +54,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			}
 			for range 2 {
 				awaitMoreRows()
-				owner, term := sqlTaskOwner(t, c), db.mustExec("SELECT term FROM rookery_position")
+				owner, term := awaitTaskOwner(t, c), db.mustExec("SELECT term FROM rookery_position")
 				c.Kill(owner)
 				outside.Await(t, "another node takes over", func() error {
 					if slices.Equal(db.mustExec("SELECT term FROM rookery_position"), term) {
@@ -81,7 +81,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 
 // orderPutCommand returns a batch command that stores a document in the collection Orders, with the
 // fields Value and Values.
-func sqlOrderPut(id string, value int, values ...int) nodes.Object {
+func orderPutCommand(id string, value int, values ...int) nodes.Object {
 	return nodes.Put(id, nodes.Object{"Value": value, "Values": append([]int{}, values...), "@metadata": nodes.Object{"@collection": "Orders"}})
 }
 
@@ -96,7 +96,7 @@ func defineSQLTask(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 			nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()},
 			nil)
 	})
-	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/0", 1), sqlOrderPut("bad/1", -1), sqlOrderPut("orders/1", 1)), nil))
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(orderPutCommand("orders/0", 1), orderPutCommand("bad/1", -1), orderPutCommand("orders/1", 1)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
 		"Name": "dw", "EtlType": "Sql", "ConnectionStringName": "dw", "QuoteTables": false, "SqlTables": db.options("orders", "items", "log").Definition.Tables,
 		"Transforms": []nodes.Object{{"Name": "orders", "Collections": []string{"Orders"}, "Script": sqlScript}},
@@ -117,12 +117,12 @@ func startSQLWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 			<-ticks
 			node := i % nodes.Count
 			id := fmt.Sprintf("orders/%d-%d", node, random.IntN(50))
-			change := sqlOrderPut(id, i, random.Perm(random.IntN(4))...)
+			change := orderPutCommand(id, i, random.Perm(random.IntN(4))...)
 			if random.IntN(5) == 0 {
 				change = nodes.Object{"Type": "DELETE", "Id": id}
 			}
 			_ = c.Do(t.Context(), node, "POST bulk_docs",
-				nodes.Batch(change, sqlOrderPut(fmt.Sprint("once/a", i), i), sqlOrderPut(fmt.Sprint("once/b", i), i)),
+				nodes.Batch(change, orderPutCommand(fmt.Sprint("once/a", i), i), orderPutCommand(fmt.Sprint("once/b", i), i)),
 				nil)
 		}
 	})
@@ -135,7 +135,7 @@ func startSQLWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 }
 
 // awaitTaskOwner waits until the ETL task "dw" has an owner, and returns the index of that node.
-func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
+func awaitTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	t.Helper()
 	c.WaitUntil("the task has an owner", func() error {
 		var stats struct{ Results []struct{ Owner string } }

@@ -196,17 +196,17 @@ type sqlDatabase struct {
 	name  string
 	proxy *outside.Proxy
 	// adminQuery runs statements as the superuser, bypassing the proxy; see sqlServer.admin.
-	query func(text string) ([]string, error)
+	adminQuery func(text string) ([]string, error)
 }
 
 // newDatabase creates a database whose user has no privileges.
 func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	t.Helper()
 	skipWithoutServers(t)
-	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), query: s.admin(t, s.Address(t), s.systemDatabase)}
+	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), adminQuery: s.admin(t, s.Address(t), s.systemDatabase)}
 	db.mustExec("CREATE DATABASE " + db.name)
 	db.mustExec(fmt.Sprintf(s.createUserSQL, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
-	db.query = s.admin(t, s.Address(t), db.name)
+	db.adminQuery = s.admin(t, s.Address(t), db.name)
 	return db
 }
 
@@ -242,7 +242,7 @@ func (s *sqlServer) byDialect(forPostgres, forMaria string) string {
 // the word NAME in text with db.name, which is the name of both the database and its user.
 func (db *sqlDatabase) mustExec(text string) []string {
 	db.t.Helper()
-	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))
+	rows, err := db.adminQuery(strings.ReplaceAll(text, " NAME", " "+db.name))
 	if err != nil {
 		db.t.Fatalf("%s: %v", text, err)
 	}
@@ -272,7 +272,7 @@ func (db *sqlDatabase) options(tables ...string) load.Options {
 	return o
 }
 
-func (db *sqlDatabase) open(o load.Options) load.Destination {
+func (db *sqlDatabase) newDestination(o load.Options) load.Destination {
 	db.t.Helper()
 	d, err := db.driver(o)
 	must(db.t, err)
@@ -291,7 +291,7 @@ type sqlOwner struct {
 // newOwner returns an owner of the task with the given term, on which begin has been called.
 func (db *sqlDatabase) newOwner(term uint64, o load.Options) *sqlOwner {
 	db.t.Helper()
-	owner := &sqlOwner{Destination: db.open(o), t: db.t, checkpoint: load.Checkpoint{Term: term}}
+	owner := &sqlOwner{Destination: db.newDestination(o), t: db.t, checkpoint: load.Checkpoint{Term: term}}
 	owner.begin()
 	return owner
 }

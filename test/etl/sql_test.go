@@ -17,12 +17,12 @@ import (
 
 // shopSchema has a parent table, a child table with a foreign key, and the table log. The task only
 // inserts into log, so its rows show how often each change was loaded.
-const sqlShop = `CREATE TABLE orders (id varchar(100) PRIMARY KEY, total int NOT NULL DEFAULT 7 CHECK (total >= 0), note varchar(5));
+const shopSchema = `CREATE TABLE orders (id varchar(100) PRIMARY KEY, total int NOT NULL DEFAULT 7 CHECK (total >= 0), note varchar(5));
 CREATE TABLE items (id varchar(100), product varchar(20) NOT NULL, FOREIGN KEY (id) REFERENCES orders (id));
 CREATE TABLE log (n serial, id varchar(100), total int)`
 
 // shopOrderChange returns a change that loads one row into each table of shopSchema.
-func sqlOrder(t *testing.T, id string, total int) load.Change {
+func shopOrderChange(t *testing.T, id string, total int) load.Change {
 	t.Helper()
 	return sqlChange(t, id, `Items {"Product":"tea"}`, fmt.Sprintf(`Orders {"Total":%d}`, total), fmt.Sprintf(`Log {"Total":%d}`, total))
 }
@@ -30,7 +30,7 @@ func sqlOrder(t *testing.T, id string, total int) load.Change {
 // newShop creates a database with shopSchema, and returns it with options that declare its tables.
 func (s *sqlServer) newShop(t *testing.T) (*sqlDatabase, load.Options) {
 	t.Helper()
-	db := s.newDatabaseWithTables(t, sqlShop)
+	db := s.newDatabaseWithTables(t, shopSchema)
 	return db, db.options("orders", "items", "log")
 }
 
@@ -50,7 +50,7 @@ func TestSQL_ReplacesRows(t *testing.T) {
 		if owner.resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
 			t.Errorf("Begin() of a new task = %+v, want ExactlyOnce and no position", owner.resume)
 		}
-		must(t, owner.send("1", sqlOrder(t, "o/1", 1), sqlOrder(t, "o/2", 2), sqlChange(t, `o/'3"\`, `Orders {"Note":null}`)))
+		must(t, owner.send("1", shopOrderChange(t, "o/1", 1), shopOrderChange(t, "o/2", 2), sqlChange(t, `o/'3"\`, `Orders {"Note":null}`)))
 		db.wantRows("SELECT * FROM orders ORDER BY total", "o/1|1|NULL", "o/2|2|NULL", `o/'3"\|7|NULL`)
 		must(t, owner.send("2", sqlChange(t, "o/1", `Orders {"Total":5}`), sqlChange(t, `o/'3"\`)))
 		db.wantRows("SELECT id, total FROM orders ORDER BY id", "o/1|5", "o/2|2")
@@ -79,12 +79,12 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
-		must(t, owner.send("1", sqlOrder(t, "o/1", 1)))
+		must(t, owner.send("1", shopOrderChange(t, "o/1", 1)))
 		// Loading the same batch again is rejected, because the position table already has its
 		// number.
-		wantRetryable(t, renderAndLoad(t, owner, owner.checkpoint, sqlOrder(t, "o/1", 1)), "rookery_position")
-		must(t, db.newOwner(2, o).send("2", sqlOrder(t, "o/1", 2)))
-		if err := owner.send("old", sqlOrder(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
+		wantRetryable(t, renderAndLoad(t, owner, owner.checkpoint, shopOrderChange(t, "o/1", 1)), "rookery_position")
+		must(t, db.newOwner(2, o).send("2", shopOrderChange(t, "o/1", 2)))
+		if err := owner.send("old", shopOrderChange(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
 			t.Errorf("Load by the former owner = %v, want ErrFenced", err)
 		}
 		if _, err := owner.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
@@ -102,7 +102,7 @@ func TestSQL_TransformsBeginConcurrently(t *testing.T) {
 		var wg sync.WaitGroup
 		for i := range 8 {
 			o.Task = fmt.Sprint("task-", i)
-			d := db.open(o)
+			d := db.newDestination(o)
 			wg.Go(func() {
 				if resume, err := d.Begin(t.Context(), 1); err != nil || resume.Guarantee != load.ExactlyOnce {
 					t.Errorf("Begin() = %+v, %v; want ExactlyOnce", resume, err)
@@ -127,7 +127,7 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 		}}}
 		go func() { done <- owner.send("old", c) }()
 		<-frozen
-		successor := db.open(db.options("log"))
+		successor := db.newDestination(db.options("log"))
 		outside.Await(t, "the new owner begins", func() error {
 			_, err := successor.Begin(t.Context(), 2)
 			return err
@@ -147,15 +147,15 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
 		db.proxy.SetCut(outside.Cut{})
-		must(t, owner.send("0", sqlOrder(t, "o/1", 0)))
+		must(t, owner.send("0", shopOrderChange(t, "o/1", 0)))
 		turns, _ := db.proxy.SetCut(outside.Cut{After: s.commitMarker})
-		wantRetryable(t, owner.send("1", sqlOrder(t, "o/1", 1)), "commit")
+		wantRetryable(t, owner.send("1", shopOrderChange(t, "o/1", 1)), "commit")
 		if got := owner.begin(); got != "1" {
 			t.Fatalf("after a commit whose response was lost, the position is %q, want 1", got)
 		}
 		want := []string{"0", "1"}
 		for turn := range turns {
-			position, change := fmt.Sprint(2+turn), sqlOrder(t, "o/1", 2+turn)
+			position, change := fmt.Sprint(2+turn), shopOrderChange(t, "o/1", 2+turn)
 			db.proxy.SetCut(outside.Cut{Turn: turn + 1})
 			if err := owner.send(position, change); err != nil {
 				wantRetryable(t, err, "")
@@ -175,7 +175,7 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
-		owner, order := db.newOwner(1, o), sqlOrder(t, "o/1", 1)
+		owner, order := db.newOwner(1, o), shopOrderChange(t, "o/1", 1)
 		db.proxy.SetDown(true)
 		db.proxy.SetDown(false)
 		must(t, owner.send("1")) // succeeds, although the idle connection was dropped
@@ -202,7 +202,7 @@ func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 			wantRetryableAfter("REVOKE INSERT ON log FROM NAME", "GRANT INSERT ON log TO NAME", "permission denied")
 		}
 		o.Definition.CommandTimeout = new(1)
-		shortTimeout := db.open(o)
+		shortTimeout := db.newDestination(o)
 		outside.Await(t, "the task begins", func() error {
 			_, err := shortTimeout.Begin(t.Context(), 1)
 			return err
@@ -229,34 +229,34 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 		// the refusal may omit which change is at fault. That is the case for the errors that
 		// MariaDB reports, whereas PostgreSQL names the failing row. "uplicate" matches both
 		// "duplicate" and "Duplicate".
-		wantRejected := func(wantsDocumentNamed bool, text string, rows ...string) {
+		wantRejected := func(mustNameDocument bool, text string, rows ...string) {
 			t.Helper()
-			err := owner.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), sqlOrder(t, "o/3", 3))
+			err := owner.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), shopOrderChange(t, "o/3", 3))
 			refused, ok := errors.AsType[*load.RefusedError](err)
 			if !ok || !strings.Contains(err.Error(), text) || refused.Loaded {
 				t.Fatalf("%s: got %v, want a refusal with %q", rows, err, text)
 			}
-			if got := slices.Collect(maps.Keys(refused.Changes)); (wantsDocumentNamed || got != nil) && !slices.Equal(got, []int{1}) {
+			if got := slices.Collect(maps.Keys(refused.Changes)); (mustNameDocument || got != nil) && !slices.Equal(got, []int{1}) {
 				t.Errorf("%s: the changes %v are refused, want only change 1", rows, got)
 			}
 		}
-		reportsLine := s == postgresServer
-		wantRejected(reportsLine, "too long", `Orders {"Total":1,"Note":"more than five"}`)
-		wantRejected(reportsLine, "too long", `Orders {"Total":1,"Note":"x\nCOPY orders, line 1"}`)
-		wantRejected(reportsLine, "null", `Orders {"Total":null,"Note":""}`)
-		wantRejected(reportsLine, "total", `Orders {"Total":"many"}`)
-		wantRejected(reportsLine, "total", `Orders {"Total":"12 eggs"}`)
-		wantRejected(reportsLine, "range", `Orders {"Total":1e12}`)
-		wantRejected(reportsLine, "orders", `Orders {"Total":-1}`)
-		wantRejected(reportsLine, "uplicate", `Orders {}`, `Orders {}`)
-		wantRejected(reportsLine, "product", `Orders {}`, `Items {}`)
+		serverNamesRow := s == postgresServer
+		wantRejected(serverNamesRow, "too long", `Orders {"Total":1,"Note":"more than five"}`)
+		wantRejected(serverNamesRow, "too long", `Orders {"Total":1,"Note":"x\nCOPY orders, line 1"}`)
+		wantRejected(serverNamesRow, "null", `Orders {"Total":null,"Note":""}`)
+		wantRejected(serverNamesRow, "total", `Orders {"Total":"many"}`)
+		wantRejected(serverNamesRow, "total", `Orders {"Total":"12 eggs"}`)
+		wantRejected(serverNamesRow, "range", `Orders {"Total":1e12}`)
+		wantRejected(serverNamesRow, "orders", `Orders {"Total":-1}`)
+		wantRejected(serverNamesRow, "uplicate", `Orders {}`, `Orders {}`)
+		wantRejected(serverNamesRow, "product", `Orders {}`, `Items {}`)
 		wantRejected(false, "foreign key", `Items {"Product":"tea"}`)
 		wantRejected(true, "takes integers", `Orders {"Total":1.5}`)
 		wantRejected(true, `did you mean "total"?`, `Orders {"Totl":1}`)
 		wantRejected(true, "has no column", "Orders {\"x\\\"`) VALUES (1); DROP TABLE log; --\":1}")
 		db.wantRows("SELECT count(*) FROM orders", "0")
 		db.wantRows("SELECT position FROM rookery_position", "")
-		must(t, owner.send("good", sqlOrder(t, "o/1", 1)))
+		must(t, owner.send("good", shopOrderChange(t, "o/1", 1)))
 	})
 }
 
@@ -332,7 +332,7 @@ func TestSQL_SendsAttachments(t *testing.T) {
 // Like document IDs, the IDs of rows are equal if they differ only in case: "USERS/ann" replaces
 // "users/Ann". IDs that differ in an accent or an emoji are distinct, even if the collation of the
 // column treats them as equal.
-func TestSQL_ComparesIDsLikeDocumentIDs(t *testing.T) {
+func TestSQL_MatchesIDsIgnoringCaseButNotAccents(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabaseWithTables(t, s.byDialect("CREATE EXTENSION citext; CREATE TABLE v (id citext, n int)", "CREATE TABLE v (id varchar(99), n int, KEY (id))"))
 		owner := db.newOwner(1, db.options("v"))

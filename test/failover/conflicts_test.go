@@ -39,8 +39,8 @@ func TestConflict_ScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 
 // A deletes a document while B changes it, and automatic resolution is off. A put on any of the
 // nodes then resolves the conflict, and the document keeps its attachment everywhere, even on A.
-func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
-	for _, resolver := range hosts {
+func TestConflict_ResolvingAgainstDeleteKeepsAttachments(t *testing.T) {
+	for _, resolvingHost := range hosts {
 		synctest.Test(t, func(t *testing.T) {
 			const photo = "/attachments?id=accounts/1&name=photo"
 			c := newCluster(t)
@@ -51,7 +51,7 @@ func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 			c.setBalance("b", 1)
 			c.mustDo("a", "DELETE", shopPath+firstAccountPath, "")
 			c.wantEverywhere("/replication/conflicts", `"TotalResults":2`)
-			c.setBalance(resolver, 2)
+			c.setBalance(resolvingHost, 2)
 			c.wantEverywhere(photo, "smile")
 		})
 	}

@@ -82,13 +82,13 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 
 		// Each election is logged, even if elections follow each other faster than a node polls for
 		// changes.
-		first := c.leadership("a").Term
+		termBefore := c.leadership("a").Term
 		for range 3 {
 			must(t, c.nodes["a"].Membership().Reelect(t.Context()))
 			<-time.After(50 * time.Millisecond)
 		}
 		<-time.After(2 * time.Second)
-		for term := first + 1; term <= first+3; term++ {
+		for term := termBefore + 1; term <= termBefore+3; term++ {
 			c.wantLogged("c", fmt.Sprintf("is the leader in term %d: node ", term), 1)
 		}
 

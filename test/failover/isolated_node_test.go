@@ -33,16 +33,16 @@ func (c *testCluster) wantResponse(host, request, body string, status int, text 
 // An isolated node cannot create an auto-index through the cluster. It still returns the results of
 // a query at once, with a warning. After the partition heals, every node has the auto-index, and
 // the warning ends.
-func TestCutOff_QueriesScanAndWarn(t *testing.T) {
+func TestIsolatedNode_QueriesSucceedWithWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		wantQuery := func(want, wantWarnings int) {
+		wantQuery := func(wantResults, wantWarnings int) {
 			t.Helper()
 			var warnings []string
 			start := time.Now()
 			results, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
-			if took := time.Since(start); err != nil || len(results) != want || len(warnings) != wantWarnings || took >= time.Second {
-				t.Errorf("%d results after %v with warnings %q, %v; want %d results within a second, with %d warnings", len(results), took, warnings, err, want, wantWarnings)
+			if took := time.Since(start); err != nil || len(results) != wantResults || len(warnings) != wantWarnings || took >= time.Second {
+				t.Errorf("%d results after %v with warnings %q, %v; want %d results within a second, with %d warnings", len(results), took, warnings, err, wantResults, wantWarnings)
 			}
 		}
 		c.isolate("a")
@@ -54,7 +54,7 @@ func TestCutOff_QueriesScanAndWarn(t *testing.T) {
 	})
 }
 
-func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
+func TestIsolatedNode_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("a")
@@ -82,7 +82,7 @@ func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 // Two replicas with different documents can have the same counts and etags. The ETag of a query
 // result must differ between them nevertheless, or a client that fails over would keep its cached
 // result from the other node.
-func TestCutOff_CachedQueriesDoNotMatchOnAnotherNode(t *testing.T) {
+func TestIsolatedNode_QueryETagDiffersFromOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("a")

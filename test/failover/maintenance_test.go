@@ -112,24 +112,24 @@ func (c *testCluster) rebuild(host string) (join func() error) {
 	}
 }
 
-func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
+func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.wantResponse("b", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusConflict, "it is running")
 		c.mustDo("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
-		written, wantRemoved := 1, `"RemovedDatabases":["solo"]`
+		documentCount, wantRemoved := 1, `"RemovedDatabases":["solo"]`
 		write := func(host string, n int) {
 			for range n {
 				c.mustDo(host, "PUT", "/databases/shop/docs?id=users/", `{}`)
-				c.mustDo(host, "PUT", "/databases/shop/docs?id=accounts/1", fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, written))
-				written++
+				c.mustDo(host, "PUT", "/databases/shop/docs?id=accounts/1", fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, documentCount))
+				documentCount++
 			}
 		}
 		// Each round replaces A with an empty node under the same tag. The first round loses
 		// "solo", which only A had. The first and third rounds then write to B until A is a member
 		// again. The second round does not wait for that, so the third replaces a node that has not
 		// received any data.
-		for _, waitsForRefill := range []bool{true, false, true} {
+		for _, waitsUntilMember := range []bool{true, false, true} {
 			if slices.Contains(c.members("shop"), "A") {
 				write("a", 8)
 				<-time.After(time.Second)
@@ -142,13 +142,13 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, wantRemoved)
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, `"NodeTag":"A"`)
 			must(t, join())
-			for wantRemoved = `"RemovedDatabases":[]`; waitsForRefill && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
+			for wantRemoved = `"RemovedDatabases":[]`; waitsUntilMember && !slices.Contains(c.members("shop"), "A") && documentCount < 100; <-time.After(500 * time.Millisecond) {
 				write("b", 1)
 			}
 		}
 		write("a", 8)
-		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, written))
-		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, written-1))
+		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, documentCount))
+		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, documentCount-1))
 		if got := c.nodes["a"].Cluster().State(); got.Voters() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
 			t.Errorf("the nodes are %+v, and the members %v; want 3 voters and 3 members", got.Nodes, c.members("shop"))
 		}

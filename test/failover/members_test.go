@@ -48,7 +48,7 @@ func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
 	})
 }
 
-func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
+func TestMembers_ChangeThatLosesTheMajorityIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.network.Cut("c")

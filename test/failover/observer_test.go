@@ -133,7 +133,7 @@ func (c *testCluster) wantContains(host, path string, parts ...string) {
 	}
 }
 
-func (c *testCluster) hasFiles(host string) bool {
+func (c *testCluster) hasDatabaseFiles(host string) bool {
 	_, err := c.nodes[host].disk.Stat("data/Databases/shop")
 	return err == nil
 }
@@ -197,7 +197,7 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 				c.t.Errorf("node %s shows %q, want %q", host, got, want)
 			}
 		}
-		if c.hasFiles("b") || !c.hasFiles("a") {
+		if c.hasDatabaseFiles("b") || !c.hasDatabaseFiles("a") {
 			c.t.Error("the files have not moved from B to A")
 		}
 
@@ -234,7 +234,7 @@ func TestObserver_DropsReplacementIfLostNodeCatchesUpFirst(t *testing.T) {
 		c.awaitGroup("CB")
 		c.wantContains("b", "/databases/shop/docs?id=accounts/2")
 		c.wantContains("c", "/databases/shop/docs?id=only/b")
-		if c.hasFiles("a") {
+		if c.hasDatabaseFiles("a") {
 			c.t.Error("the replacement has kept its files")
 		}
 	})
@@ -249,7 +249,7 @@ func TestObserver_DropsReturningNodeIfReplacementCatchesUpFirst(t *testing.T) {
 		c.mustDo("a", "POST", "/databases/shop/admin/indexes/start", "")
 		c.awaitGroup("CA")
 		c.wantContains("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
-		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil || c.hasFiles("b") {
+		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil || c.hasDatabaseFiles("b") {
 			c.t.Errorf("the files of B were not moved to data/Former: %v", err)
 		}
 	})
@@ -333,7 +333,7 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 // With the default timeouts, longer and longer outages of B lead to no change, rotation (B moves to
 // the end of the members), rehab and replacement. Each case gives the length of the outage, and the
 // group during and after it.
-func TestObserver_ReplacesLostNodeWithDefaultTimeouts(t *testing.T) {
+func TestObserver_EscalatesWithLengthOfOutage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")
 	}

@@ -26,7 +26,7 @@ func (c *testCluster) restartOn(host string, disk *memfs.FS) {
 // nodes must have the writes from both before and after the rollback. The deleted document must
 // stay deleted, although A and B have purged its tombstone.
 func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
-	const afterRollback = 30
+	const ordersAfterRollback = 30
 	tests := []struct {
 		name string
 		// snapshot returns the disk that node C is rolled back to.
@@ -82,7 +82,7 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 
 				c.network.Cut("c")
 				c.restartOn("c", disk)
-				for range afterRollback {
+				for range ordersAfterRollback {
 					c.mustDo("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
 				}
 				c.mustDo("c", "PUT", "/databases/shop/docs?id=album", `{}`)
@@ -95,8 +95,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 						continue
 					}
 					got := c.mustDo(host, "GET", "/databases/shop/docs?pageSize=100", "")
-					if n := strings.Count(got, `"@id":"orders/`); n != 20+afterRollback || strings.Contains(got, `"deleted"`) {
-						t.Errorf("node %s has %d orders, want %d and no deleted document: %.300s", host, n, 20+afterRollback, got)
+					if n := strings.Count(got, `"@id":"orders/`); n != 20+ordersAfterRollback || strings.Contains(got, `"deleted"`) {
+						t.Errorf("node %s has %d orders, want %d and no deleted document: %.300s", host, n, 20+ordersAfterRollback, got)
 					}
 					if got := c.mustDo(host, "GET", "/databases/shop/attachments?id=album&name=photo", ""); got != "content" {
 						t.Errorf("node %s has the attachment %q, want the content written after the rollback", host, got)

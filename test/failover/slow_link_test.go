@@ -11,7 +11,7 @@ import (
 
 const (
 	saveOnMajority = "POST /databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:01:00"
-	loadCount      = 45_000
+	bulkLoadDocs   = 45_000
 )
 
 // limitLink limits the bandwidth between two nodes in both directions.
@@ -71,7 +71,7 @@ func bulkInsertBody(count int) string {
 
 // A bulk load is throttled while the majority lags. Other writes therefore get their majority
 // within seconds, and no replica moves to rehab.
-func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
+func TestSlowLink_BulkLoadDoesNotStarveMajorityWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
 	}
@@ -89,11 +89,11 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 			})
 		})
 	}
-	lines := joinFormatted(loadCount, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
-	run("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*testCluster) {})
+	lines := joinFormatted(bulkLoadDocs, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
+	run("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(bulkLoadDocs), func(*testCluster) {})
 	run("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*testCluster) {})
 	run("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *testCluster) {
-		c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(loadCount))
+		c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(bulkLoadDocs))
 		c.healAndSettle()
 	})
 }
@@ -111,7 +111,7 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 				c.limitLink("a", "b", 800_000)
 				c.limitLink("a", "c", 800_000)
 				c.limitLink(from, to, 20_000)
-				longest, groupStates := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
+				longest, groupStates := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(bulkLoadDocs))
 				if longest > 5*time.Second || groupStates != "[ABC]" {
 					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groupStates)
 				}
@@ -124,7 +124,7 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 
 // A bulk load does not wait for replicas that are unreachable, and waits only a limited time for
 // replicas that are stalled.
-func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
+func TestSlowLink_BulkLoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
 	}

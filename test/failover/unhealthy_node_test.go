@@ -94,13 +94,13 @@ func (c *testCluster) save(id string, document any) (time.Duration, error) {
 // any. A hands over its leadership, unless it is blocked in a write to the Raft log, in which case
 // the others elect a new leader. A must not lead again until its disk recovers.
 func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
-	run := func(name, files, reason string, work func(c *testCluster)) {
+	run := func(name, stalledPathPart, wantReason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 				c := newCluster(t)
 				var working sync.WaitGroup
 				defer working.Wait()
-				heal := c.stallWrites("a", files)
+				heal := c.stallWrites("a", stalledPathPart)
 				defer heal()
 				working.Go(func() { work(c) })
 				<-time.After(2 * time.Second)
@@ -108,8 +108,8 @@ func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 				if leader != "b" && leader != "c" {
 					t.Fatalf("after 2 s, the leaders are %q, want b or c", leader)
 				}
-				c.wantLeaderChangeReason("b", reason)
-				c.wantLeaderChangeReason("c", reason)
+				c.wantLeaderChangeReason("b", wantReason)
+				c.wantLeaderChangeReason("c", wantReason)
 				must(t, c.propose(leader, time.Second))
 				if got := c.mustDo("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
 					t.Errorf("the stalled node still reports itself as the leader: %s", got)

@@ -35,7 +35,7 @@ type faultyConn struct {
 	closed   chan struct{}
 	// signalClosed closes the channel closed, which ends a blocked Read. It may be called
 	// repeatedly.
-	close func()
+	signalClosed func()
 }
 
 func (c *faultyConn) Read(p []byte) (int, error) {
@@ -55,7 +55,7 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 }
 
 func (c *faultyConn) Close() error {
-	c.close()
+	c.signalClosed()
 	return c.Conn.Close()
 }
 
@@ -93,7 +93,7 @@ func (c *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, er
 		return nil, err
 	}
 	closed := make(chan struct{})
-	conn = &faultyConn{Conn: conn, isSilent: func() bool { return c.hasFault(host, faultSilent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+	conn = &faultyConn{Conn: conn, isSilent: func() bool { return c.hasFault(host, faultSilent) }, closed: closed, signalClosed: sync.OnceFunc(func() { close(closed) })}
 	c.connsMu.Lock()
 	defer c.connsMu.Unlock()
 	c.conns[host] = append(c.conns[host], conn)

@@ -111,7 +111,7 @@ func writeSamples() []writeSample {
 }
 
 // methodAndPath returns the sample's method, and its path as written in the route table.
-func (s writeSample) path() (method, path string) {
+func (s writeSample) methodAndPath() (method, path string) {
 	method, path, _ = strings.Cut(s.route, " ")
 	if path == "/admin/restore/documents" {
 		return method, path
@@ -173,7 +173,7 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 		must(t, json.Unmarshal([]byte(c.mustDo("a", "GET", "/debug/routes", "")), &table))
 		listed := map[string]bool{}
 		for _, s := range writeSamples() {
-			method, path := s.path()
+			method, path := s.methodAndPath()
 			listed[method+" "+path] = true
 		}
 		for _, list := range routesWithoutSample() {
@@ -202,7 +202,7 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 // Majority. The database name has everything that writeSamples needs. The database name+"-empty" is
 // for the route that creates the Northwind sample data, which needs an empty database. It returns a
 // replacer for the placeholders in the samples.
-func (c *testCluster) prepareSampleDatabases(name string) *strings.Replacer {
+func (c *testCluster) prepareWriteSampleDatabases(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
 		record := fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]},"Settings":%s}`, name, majoritySettings)
@@ -229,12 +229,12 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 		c := newCluster(t)
 		sendSamples := func(placeholders *strings.Replacer, want func(host, request, body string, header ...string)) {
 			for _, s := range writeSamples() {
-				method, path := s.path()
+				method, path := s.methodAndPath()
 				path = strings.Replace(path, "{db}/studio", "{db}-empty/studio", 1)
 				want("a", method+" "+placeholders.Replace(path)+s.query, placeholders.Replace(s.body))
 			}
 		}
-		healthy, broken := c.prepareSampleDatabases("healthy"), c.prepareSampleDatabases("broken")
+		healthy, broken := c.prepareWriteSampleDatabases("healthy"), c.prepareWriteSampleDatabases("broken")
 		sendSamples(healthy, c.wantAcknowledged)
 		c.isolate("b") // A and C are still a majority of the cluster
 		sendSamples(broken, c.wantUnknownOutcome)
@@ -250,7 +250,7 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	})
 }
 
-func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
+func TestWriteConcern_RetryWaitsForMajorityThatIncludesRehabs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		const save, batch = "POST /databases/shop/bulk_docs", `{"Commands":[` + putItem + `]}`

@@ -34,10 +34,10 @@ func (r *testRun) openStore() *client.Store {
 func addWithClient(ctx context.Context, c *workloadClient) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	op, value, generated := c.begin(), c.uniqueNumber(), c.random.IntN(2) == 0
+	op, value, serverGeneratesID := c.beginOp(), c.uniqueNumber(), c.random.IntN(2) == 0
 	op.Node, op.Writes[histories.SetKey] = "any node", value
 	id := c.documentID(fmt.Sprint(value))
-	if generated {
+	if serverGeneratesID {
 		id += "/"
 	}
 	s := c.store.SessionWith(client.SessionOptions{RoutingKey: nodes.Tag(c.node)})
@@ -54,7 +54,7 @@ func addWithClient(ctx context.Context, c *workloadClient) error {
 		c.record(op, histories.Unknown)
 		return err
 	}
-	if generated {
+	if serverGeneratesID {
 		return nil
 	}
 	_, found, err := client.Load[element](ctx, c.store.SessionWith(client.SessionOptions{After: s.Position()}), id)

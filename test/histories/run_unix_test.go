@@ -52,8 +52,8 @@ type testRun struct {
 	retried    atomic.Int64 // requests that were sent to another node because they got no response
 	repeated   atomic.Int64 // requests that were sent to another node to compare the responses
 	// active lists the workloads whose clients are still running.
-	active []*workloadRun
-	faults bytes.Buffer // log of the injected faults, with their times
+	active   []*workloadRun
+	faultLog bytes.Buffer // log of the injected faults, with their times
 }
 
 // workloadRun is a running workload and its recorded history.
@@ -61,8 +61,8 @@ type workloadRun struct {
 	workload
 	stop func() // stops the clients and waits for them
 	// steps counts the steps that all clients of the workload have started.
-	steps   atomic.Int64
-	written atomic.Int64
+	steps       atomic.Int64
+	ackedWrites atomic.Int64
 
 	mu      sync.Mutex // guards history while clients run
 	history []histories.Op
@@ -97,10 +97,10 @@ func TestHistories(t *testing.T) {
 			r.injectFault(nodes.Faults[i], random)
 		}
 	}
-	r.finish(func(w *workloadRun) bool { return !w.survivesLoss }, 0, 1, 2)
+	r.stopAndCheck(func(w *workloadRun) bool { return !w.survivesLoss }, 0, 1, 2)
 	lost := r.Leader()
 	r.loseNode(lost)
-	r.finish(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
+	r.stopAndCheck(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
 
 	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeated.Load())
 	if r.retried.Load() == 0 || r.repeated.Load() == 0 {
@@ -112,7 +112,7 @@ func (r *testRun) now() time.Duration { return time.Since(r.startedAt) }
 
 func (r *testRun) logFault(text string) {
 	line := fmt.Sprintf("%7.3f %s", r.now().Seconds(), text)
-	fmt.Fprintln(&r.faults, time.Now().Format(time.StampMilli), line)
+	fmt.Fprintln(&r.faultLog, time.Now().Format(time.StampMilli), line)
 	r.t.Log(line)
 }
 
@@ -161,11 +161,11 @@ func (r *testRun) loseNode(node int) {
 func (r *testRun) awaitProgress() {
 	before := map[*workloadRun]int64{}
 	for _, w := range r.active {
-		before[w] = w.written.Load()
+		before[w] = w.ackedWrites.Load()
 	}
 	r.WaitUntil("all workloads make progress", func() error {
 		for _, w := range r.active {
-			if n := w.written.Load() - before[w]; n < writesMin {
+			if n := w.ackedWrites.Load() - before[w]; n < writesMin {
 				return fmt.Errorf("too little progress: %s has %d new writes, want %d", w.name, n, writesMin)
 			}
 		}
@@ -175,7 +175,7 @@ func (r *testRun) awaitProgress() {
 
 // stopAndCheck stops the selected workloads, reads their final state on the given nodes, and checks
 // their histories.
-func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
+func (r *testRun) stopAndCheck(isSelected func(*workloadRun) bool, readNodes ...int) {
 	var stopped, rest []*workloadRun
 	for _, w := range r.active {
 		if isSelected(w) {
@@ -192,8 +192,8 @@ func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
 			outcomes[op.Outcome]++
 		}
 		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history),
-			w.written.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
-		for _, a := range r.check(w, readNodes) {
+			w.ackedWrites.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
+		for _, a := range r.readFinalAndCheck(w, readNodes) {
 			r.t.Errorf("anomaly: %v", a)
 		}
 	}
@@ -202,13 +202,13 @@ func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
 // readFinalAndCheck appends to a workload's history a final read of each group on each of
 // readNodes, and runs the workload's checker. While the checker finds anomalies, it replaces these
 // reads with new ones and checks again, for up to w.convergeTimeout.
-func (r *testRun) check(w *workloadRun, readNodes []int) []histories.Anomaly {
+func (r *testRun) readFinalAndCheck(w *workloadRun, readNodes []int) []histories.Anomaly {
 	recorded := len(w.history)
 	for deadline := time.Now().Add(w.convergeTimeout); ; <-time.After(200 * time.Millisecond) {
 		w.history = w.history[:recorded]
 		for step := int64(0); step <= w.steps.Load(); step += groupSteps {
 			for _, node := range readNodes {
-				c := &workloadClient{testRun: r, run: w, name: "final reader", node: node, group: w.group(step), final: true}
+				c := &workloadClient{testRun: r, run: w, name: "final reader", node: node, group: w.groupName(step), isFinalReader: true}
 				r.WaitUntil("the final read succeeds", func() error { return w.read(r.t.Context(), c) })
 			}
 		}
@@ -219,7 +219,7 @@ func (r *testRun) check(w *workloadRun, readNodes []int) []histories.Anomaly {
 }
 
 // groupName returns the name of the key group (histories.Op.Group) that the given step works on.
-func (w *workloadRun) group(step int64) string {
+func (w *workloadRun) groupName(step int64) string {
 	return fmt.Sprintf("%s/%03d", w.name, step/groupSteps)
 }
 
@@ -228,7 +228,7 @@ func (r *testRun) saveOnFailure(dir string, runs []*workloadRun) {
 		os.RemoveAll(dir)
 		return
 	}
-	files := map[string]*bytes.Buffer{"faults.txt": &r.faults}
+	files := map[string]*bytes.Buffer{"faults.txt": &r.faultLog}
 	for _, w := range runs {
 		lines := new(bytes.Buffer)
 		for _, op := range w.history {

@@ -23,7 +23,7 @@ type workloadClient struct {
 	node   int    // receives the next request
 	group  string // key group of the current step
 	// isFinalReader is set for the client that makes the final reads (histories.Op.Final).
-	final bool
+	isFinalReader bool
 }
 
 // runSteps performs steps of the workload until ctx is done, and switches to another node after an
@@ -31,7 +31,7 @@ type workloadClient struct {
 // which fails the test.
 func (c *workloadClient) runSteps(ctx context.Context) {
 	for ctx.Err() == nil {
-		c.group = c.run.group(c.run.steps.Add(1))
+		c.group = c.run.groupName(c.run.steps.Add(1))
 		if err := c.run.step(ctx, c); err != nil {
 			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
 				c.t.Errorf("%s, %s: got an error that the injected faults cannot cause: %v", c.group, c.name, err)
@@ -59,7 +59,7 @@ func (c *workloadClient) maybeSwitchNode() {
 // the client moves on to a node that responds. One in five waits long enough to get a response from
 // a node that was paused or cut off, and so do the final reads.
 func (c *workloadClient) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	if c.final || c.random.IntN(5) == 0 {
+	if c.isFinalReader || c.random.IntN(5) == 0 {
 		return context.WithTimeout(ctx, 4*time.Second)
 	}
 	return context.WithTimeout(ctx, 300*time.Millisecond)
@@ -80,9 +80,9 @@ func (c *workloadClient) pickKeys(n int) (picked []string) {
 
 // beginOp returns an empty operation that starts now. The caller fills in its reads and writes, and
 // passes it to record.
-func (c *workloadClient) begin() histories.Op {
+func (c *workloadClient) beginOp() histories.Op {
 	return histories.Op{
-		Client: c.name, Group: c.group, Final: c.final, Begin: c.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
+		Client: c.name, Group: c.group, Final: c.isFinalReader, Begin: c.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 		op.Node = nodes.Tag(c.node)
 	}
 	if outcome == histories.OK && len(op.Writes) > 0 {
-		c.run.written.Add(1)
+		c.run.ackedWrites.Add(1)
 	}
 	c.run.mu.Lock()
 	defer c.run.mu.Unlock()

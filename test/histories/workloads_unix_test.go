@@ -30,8 +30,8 @@ const replicationTimeout = 30 * time.Second
 
 var workloads = []workload{
 	{name: "list-append", step: randomAction(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
-	{name: "register-documents", step: randomAction(readDocuments, swapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
-	{name: "register-compare-exchange", step: randomAction(readValues, swapValue, swapValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "register-documents", step: randomAction(readDocuments, compareAndSwapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "register-compare-exchange", step: randomAction(readValues, compareAndSwapOneValue, compareAndSwapTwoValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
 	{name: "bank", step: randomAction(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
 	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
 	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
@@ -51,7 +51,7 @@ func randomAction(actions ...action) action {
 }
 
 func readLists(ctx context.Context, c *workloadClient) error {
-	op := c.begin()
+	op := c.beginOp()
 	docs, err := c.load(ctx, groupKeys)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func readLists(ctx context.Context, c *workloadClient) error {
 // transaction detects concurrent changes only in the documents that it writes. appendToLists writes
 // every list that it reads, which makes it serializable.
 func appendToLists(ctx context.Context, c *workloadClient) error {
-	op, picked := c.begin(), c.pickKeys(1+c.random.IntN(2))
+	op, picked := c.beginOp(), c.pickKeys(1+c.random.IntN(2))
 	docs, err := c.load(ctx, picked)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func readDocuments(ctx context.Context, c *workloadClient) error {
 
 // loadNumbers calls load, and records it as a read.
 func (c *workloadClient) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
-	op := c.begin()
+	op := c.beginOp()
 	docs, err := c.load(ctx, keys)
 	if err != nil {
 		return nil, err
@@ -110,13 +110,13 @@ func (c *workloadClient) nextValue(old int) int {
 
 // compareAndSwapDocuments reads one or two documents, and then overwrites or deletes them in a
 // cluster-wide transaction, which fails if they have changed.
-func swapDocuments(ctx context.Context, c *workloadClient) error {
+func compareAndSwapDocuments(ctx context.Context, c *workloadClient) error {
 	picked := c.pickKeys(1 + c.random.IntN(2))
 	docs, err := c.loadNumbers(ctx, picked)
 	if err != nil {
 		return err
 	}
-	op := c.begin()
+	op := c.beginOp()
 	var commands []nodes.Object
 	for i, key := range picked {
 		op.Reads[key], op.Writes[key] = docs[i].Value, c.nextValue(docs[i].Value)
@@ -131,7 +131,7 @@ func swapDocuments(ctx context.Context, c *workloadClient) error {
 
 // transfer moves a random amount between two accounts in a cluster-wide transaction.
 func transfer(ctx context.Context, c *workloadClient) error {
-	op, accounts, amount := c.begin(), c.pickKeys(2), 1+c.random.IntN(100)
+	op, accounts, amount := c.beginOp(), c.pickKeys(2), 1+c.random.IntN(100)
 	docs, err := c.load(ctx, accounts)
 	if err != nil {
 		return err
@@ -154,16 +154,16 @@ type compareExchangeValue struct {
 }
 
 func readValues(ctx context.Context, c *workloadClient) error {
-	_, err := c.getValues(ctx)
+	_, err := c.getAndRecordValues(ctx)
 	return err
 }
 
 // getAndRecordValues reads the compare-exchange values of the group, and records this as a read. It
 // returns them by key.
-func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExchangeValue, error) {
+func (c *workloadClient) getAndRecordValues(ctx context.Context) (map[string]compareExchangeValue, error) {
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
-	op := c.begin()
+	op := c.beginOp()
 	var found struct{ Results []compareExchangeValue }
 	if err := c.Do(ctx, c.node, "GET cmpxchg?startsWith="+c.documentID(""), nil, &found); err != nil {
 		return nil, err
@@ -181,12 +181,12 @@ func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExcha
 
 // compareAndSwapOneValue reads the compare-exchange values, and then overwrites or deletes one of
 // them unless it has changed.
-func swapValue(ctx context.Context, c *workloadClient) error {
-	values, err := c.getValues(ctx)
+func compareAndSwapOneValue(ctx context.Context, c *workloadClient) error {
+	values, err := c.getAndRecordValues(ctx)
 	if err != nil {
 		return err
 	}
-	op, key := c.begin(), c.pickKeys(1)[0]
+	op, key := c.beginOp(), c.pickKeys(1)[0]
 	old := values[key]
 	op.Reads[key], op.Writes[key] = old.Value.Object, c.nextValue(old.Value.Object)
 	method, body := "PUT", any(nodes.Object{"Object": op.Writes[key]})
@@ -205,12 +205,12 @@ func swapValue(ctx context.Context, c *workloadClient) error {
 
 // compareAndSwapTwoValues reads the compare-exchange values, and then overwrites two of them in one
 // transaction unless either has changed.
-func swapValues(ctx context.Context, c *workloadClient) error {
-	values, err := c.getValues(ctx)
+func compareAndSwapTwoValues(ctx context.Context, c *workloadClient) error {
+	values, err := c.getAndRecordValues(ctx)
 	if err != nil {
 		return err
 	}
-	op := c.begin()
+	op := c.beginOp()
 	var commands []nodes.Object
 	for _, key := range c.pickKeys(2) {
 		op.Reads[key], op.Writes[key] = values[key].Value.Object, c.uniqueNumber()
@@ -227,7 +227,7 @@ func addToSet(parameters string) action {
 	return func(ctx context.Context, c *workloadClient) error {
 		ctx, cancel := c.withRequestTimeout(ctx)
 		defer cancel()
-		op, element := c.begin(), c.uniqueNumber()
+		op, element := c.beginOp(), c.uniqueNumber()
 		op.Writes[histories.SetKey] = element
 		err := c.Do(ctx, c.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(c.documentID(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
 		if err == nil {
@@ -242,7 +242,7 @@ func addToSet(parameters string) action {
 func readSet(ctx context.Context, c *workloadClient) error {
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
-	op := c.begin()
+	op := c.beginOp()
 	var found struct{ Results []nodes.Document }
 	if err := c.Do(ctx, c.node, "GET docs?pageSize=1000000&startsWith="+c.documentID(""), nil, &found); err != nil {
 		return err

@@ -11,11 +11,11 @@ import (
 // last transactions should read all lists, because a write that was never read has no place in the
 // order.
 func Check(history []Txn) []Anomaly {
-	c := checker{txns: history, writer: map[element]int{}, order: map[string][]int{}}
+	c := checker{txns: history, writerOf: map[element]int{}, order: map[string][]int{}}
 	c.findWriters()
 	c.checkValues()
 	c.findOrders()
-	c.findLostUpdates()
+	c.findLostUpdatesAndDisorder()
 	c.buildGraph()
 	c.findCycles()
 	return c.found
@@ -28,11 +28,11 @@ type element struct {
 }
 
 type checker struct {
-	txns   []Txn
-	writer map[element]int  // index of the transaction that appended each element
-	order  map[string][]int // longest list read for each key; nil if the reads contradict each other
-	edges  [][]edge         // outgoing edges, by transaction
-	found  []Anomaly
+	txns     []Txn
+	writerOf map[element]int  // index of the transaction that appended each element
+	order    map[string][]int // longest list read for each key; nil if the reads contradict each other
+	edges    [][]edge         // outgoing edges, by transaction
+	found    []Anomaly
 }
 
 // edge is a dependency: the transaction under whose index the edge is stored in checker.edges must
@@ -52,7 +52,7 @@ const (
 	realTimeEdge edgeKind = "ended before"
 )
 
-func (c *checker) add(kind Kind, format string, args ...any) {
+func (c *checker) addAnomaly(kind Kind, format string, args ...any) {
 	c.found = append(c.found, Anomaly{Kind: kind, Evidence: []string{fmt.Sprintf(format, args...)}})
 }
 
@@ -60,7 +60,7 @@ func (c *checker) findWriters() {
 	for i, t := range c.txns {
 		for _, op := range t.Ops {
 			if op.Append != 0 {
-				c.writer[element{op.Key, op.Append}] = i
+				c.writerOf[element{op.Key, op.Append}] = i
 			}
 		}
 	}
@@ -76,7 +76,7 @@ func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 		for _, op := range t.Ops {
 			if op.Append == 0 {
 				fn(i, op.Key, slices.DeleteFunc(slices.Clone(op.Read), func(v int) bool {
-					w, known := c.writer[element{op.Key, v}]
+					w, known := c.writerOf[element{op.Key, v}]
 					return known && w == i
 				}))
 			}
@@ -90,12 +90,12 @@ func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 func (c *checker) checkValues() {
 	c.forEachRead(func(reader int, key string, list []int) {
 		for i, v := range list {
-			w, known := c.writer[element{key, v}]
+			w, known := c.writerOf[element{key, v}]
 			switch {
 			case !known || c.txns[w].Aborted:
-				c.add(AbortedRead, "%s read %d in %s, which no committed transaction wrote", c.txns[reader].Name, v, key)
+				c.addAnomaly(AbortedRead, "%s read %d in %s, which no committed transaction wrote", c.txns[reader].Name, v, key)
 			case i == len(list)-1 && v != lastElement(c.txns[w].appended(key)):
-				c.add(DirtyRead, "%s read %s between two appends of %s", c.txns[reader].Name, key, c.txns[w].Name)
+				c.addAnomaly(DirtyRead, "%s read %s between two appends of %s", c.txns[reader].Name, key, c.txns[w].Name)
 			}
 		}
 	})
@@ -120,7 +120,7 @@ func (c *checker) findOrders() {
 // It also finds the keys with a read that is not a prefix of the key's order. It reports Disorder
 // for them, unless a lost update explains the contradiction, and discards their order, so that they
 // add no edges to the graph.
-func (c *checker) findLostUpdates() {
+func (c *checker) findLostUpdatesAndDisorder() {
 	readers := map[string]int{} // a transaction that read and appended to a list, by key and version of that list
 	lost := map[string]bool{}
 	c.forEachRead(func(reader int, key string, list []int) {
@@ -130,7 +130,7 @@ func (c *checker) findLostUpdates() {
 		version := fmt.Sprint(key, list)
 		if other, ok := readers[version]; ok && other != reader {
 			lost[key] = true
-			c.add(LostUpdate, "%s and %s read %v in %s, and both appended to that", c.txns[other].Name, c.txns[reader].Name, list, key)
+			c.addAnomaly(LostUpdate, "%s and %s read %v in %s, and both appended to that", c.txns[other].Name, c.txns[reader].Name, list, key)
 		}
 		readers[version] = reader
 	})
@@ -142,7 +142,7 @@ func (c *checker) findLostUpdates() {
 	})
 	for _, key := range slices.Sorted(maps.Keys(contradicts)) {
 		if !lost[key] {
-			c.add(Disorder, "lists in %s contradict each other", key)
+			c.addAnomaly(Disorder, "lists in %s contradict each other", key)
 		}
 		c.order[key] = nil
 	}

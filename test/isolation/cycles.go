@@ -13,7 +13,7 @@ func (c *checker) buildGraph() {
 	c.edges = make([][]edge, len(c.txns))
 	for key, order := range c.order {
 		for i := 1; i < len(order); i++ {
-			c.addEdge(c.writer[element{key, order[i-1]}], c.writer[element{key, order[i]}], writeWrite, key)
+			c.addEdge(c.writerOf[element{key, order[i-1]}], c.writerOf[element{key, order[i]}], writeWrite, key)
 		}
 	}
 	c.forEachRead(func(reader int, key string, list []int) {
@@ -22,16 +22,16 @@ func (c *checker) buildGraph() {
 			return
 		}
 		if len(list) > 0 {
-			c.addEdge(c.writer[element{key, lastElement(list)}], reader, writeRead, key)
+			c.addEdge(c.writerOf[element{key, lastElement(list)}], reader, writeRead, key)
 		}
 		for _, v := range order[len(list):] {
-			next := c.writer[element{key, v}]
+			next := c.writerOf[element{key, v}]
 			if next == reader {
 				continue
 			}
 			// If the next element has the same writer as the last one read, this is an intermediate
 			// read, which checkValues has reported.
-			if len(list) == 0 || next != c.writer[element{key, lastElement(list)}] {
+			if len(list) == 0 || next != c.writerOf[element{key, lastElement(list)}] {
 				c.addEdge(reader, next, readWrite, key)
 			}
 			break

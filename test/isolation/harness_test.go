@@ -194,13 +194,13 @@ func (tx *openTxn) append(key string, value int) {
 		doc := tx.clusterWide.load(key)
 		doc.values, doc.changed = append(doc.values, value), true
 	default:
-		tx.appendTo(key, value)
+		tx.appendToDocument(key, value)
 	}
 	tx.txn.Ops = append(tx.txn.Ops, isolation.Op{Key: key, Append: value})
 }
 
 // appendToDocument appends value to a list that is stored as a single document, in tx.session.
-func (tx *openTxn) appendTo(id string, value int) {
+func (tx *openTxn) appendToDocument(id string, value int) {
 	tx.h.t.Helper()
 	doc, ok, err := client.Load[list](tx.h.t.Context(), tx.session, id)
 	tx.checkErr(err)

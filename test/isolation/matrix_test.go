@@ -115,7 +115,7 @@ func readInTxn(h *harness, name string, keys ...string) {
 }
 
 // readAllAndCheck reads all lists one last time, and returns the anomalies in the history.
-func (h *harness) check() []isolation.Anomaly {
+func (h *harness) readAllAndCheck() []isolation.Anomaly {
 	h.t.Helper()
 	readInTxn(h, "last", "x", "y", setKey, isolation.SetPrefix+"r")
 	return isolation.Check(h.history)
@@ -156,9 +156,9 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	if len(table) != 5 {
 		t.Fatalf("the table has %d modes, want 5", len(table))
 	}
-	for m, row := range table {
-		if len(row) != len(scenarios) {
-			t.Errorf("%s: %d anomalies, want %d", m, len(row), len(scenarios))
+	for m, possibleByKind := range table {
+		if len(possibleByKind) != len(scenarios) {
+			t.Errorf("%s: %d anomalies, want %d", m, len(possibleByKind), len(scenarios))
 		}
 	}
 	return table
@@ -169,16 +169,16 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 // as prevented.
 func TestMatrix_SingleNodeMatchesDocs(t *testing.T) {
 	table := readMatrix(t, "One node")
-	for m, row := range table {
-		for kind, possible := range row {
+	for m, possibleByKind := range table {
+		for kind, possible := range possibleByKind {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
 				h := newHarness(t, m)
 				scenarios[kind](h)
-				found := h.check()
+				found := h.readAllAndCheck()
 				if possible && !slices.Contains(anomalyKinds(found), kind) {
 					t.Errorf("the anomaly did not happen, although docs/isolation.md lists it as possible; found %v", found)
 				}
-				wantOnlyPossible(t, found, row)
+				wantOnlyPossible(t, found, possibleByKind)
 			})
 		}
 	}
@@ -196,7 +196,7 @@ func wantOnlyPossible(t *testing.T, found []isolation.Anomaly, possible map[isol
 // Concurrent clients that run random transactions cause no anomaly that the table lists as
 // prevented.
 func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
-	for m, row := range readMatrix(t, "One node") {
+	for m, possibleByKind := range readMatrix(t, "One node") {
 		t.Run(string(m), func(t *testing.T) {
 			h := newHarness(t, m)
 			var clients sync.WaitGroup
@@ -204,7 +204,7 @@ func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
 				clients.Go(func() { h.runRandomTxns(c, 30) })
 			}
 			clients.Wait()
-			wantOnlyPossible(t, h.check(), row)
+			wantOnlyPossible(t, h.readAllAndCheck(), possibleByKind)
 			aborted := 0
 			for _, txn := range h.history {
 				if txn.Aborted {

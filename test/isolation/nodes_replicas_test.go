@@ -14,7 +14,7 @@ func mustDo(t *testing.T, c *nodes.Cluster, node int, request string, body any) 
 }
 
 // wantValueOne checks that a node has the document id, and that its Value is 1.
-func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
+func wantValueOne(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	if docs, err := c.Load(t.Context(), node, id); err != nil || docs[0].Value != 1 {
 		t.Errorf("%s on %s: got %v, %v; want 1", id, nodes.Tag(node), docs, err)
@@ -29,8 +29,8 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	c := nodes.Start(t, nodes.Options{})
 	createClusterWide(t, c, nodeA, "x")
 	mustDo(t, c, nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("y", nodes.Object{})))
-	wantStored(t, c, nodeB, "x")
-	wantStored(t, c, nodeC, "x")
+	wantValueOne(t, c, nodeB, "x")
+	wantValueOne(t, c, nodeC, "x")
 }
 
 // A new replica must have the writes of all members before it is promoted. C is cut off from B, so
@@ -48,5 +48,5 @@ func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 		_, err := c.LoadClusterWide(t.Context(), nodeC, "A")
 		return err
 	})
-	wantStored(t, c, nodeC, "B")
+	wantValueOne(t, c, nodeC, "B")
 }

@@ -51,15 +51,15 @@ var errMustFail = errors.New("the command must be rejected")
 // generator uses few document IDs to make them interact.
 type generator struct {
 	randomSource
-	scripts bool // the database has a script engine; set by harness.open
+	hasScriptEngine bool // the database has a script engine; set by harness.open
 	// forReplay is set if the actions will be replayed from a recording of the database's commands.
 	// A recording omits remote writes and the application of time series policies, so the generator
 	// draws neither.
 	forReplay bool
 	// the Raft index of the last cluster-wide transaction that was drawn
-	clusterTx  int64
-	lastRemote remoteWrite // the last remote write that was drawn
-	now        time.Time   // the clock for expiration, refresh and time series policies
+	lastClusterTxIndex int64
+	lastRemote         remoteWrite // the last remote write that was drawn
+	now                time.Time   // the clock for expiration, refresh and time series policies
 }
 
 // newGenerator returns a generator whose clock is at the start time of the test databases.
@@ -69,7 +69,7 @@ func newGenerator(source randomSource) *generator {
 
 // idAndCollection draws a document ID, and returns it with its collection. The IDs include one that
 // is a prefix of another, one with an upper-case letter, and one without a collection.
-func (g *generator) id() (id, collection string) {
+func (g *generator) idAndCollection() (id, collection string) {
 	id = pick(g, "users/1", "users/2", "users/11", "orders/1", "Orders/2", "x")
 	switch id[0] {
 	case 'u':
@@ -144,8 +144,8 @@ func (g *generator) single() action {
 		return g.changeSeries()
 	case n < 93:
 		return g.copySeries()
-	case n < 95 || !g.scripts:
-		return g.invalid()
+	case n < 95 || !g.hasScriptEngine:
+		return g.invalidCommand()
 	}
 	return g.patch()
 }
@@ -153,7 +153,7 @@ func (g *generator) single() action {
 // put draws a put with random options. It must fail if it expects the document to be missing and
 // the document exists or is in conflict, or if SaveBefore finds no document to save as a revision.
 func (g *generator) put() action {
-	id, collection := g.id()
+	id, collection := g.idAndCollection()
 	text := g.documentText(collection)
 	cmd := putCommand(id, text, docstore.Any())
 	cmd.In.SaveBefore, cmd.In.SkipUnchanged = g.IntN(6) == 0, g.IntN(6) == 0
@@ -174,7 +174,7 @@ func (g *generator) put() action {
 }
 
 func (g *generator) delete() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
 	return action{description: "delete " + id, cmd: cmd, apply: func(m *dbModel) error {
 		if existed := m.delete(id); existed != cmd.Out.Existed {
@@ -217,7 +217,7 @@ func (g *generator) purgeTombstones() action {
 }
 
 func (g *generator) saveRevision() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	return action{
 		description: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(m *dbModel) error { return mustFailUnless(m.saveRevision(id)) },
 	}
@@ -233,11 +233,11 @@ func mustFailUnless(valid bool) error {
 func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	return action{description: "reserve a HiLo range", cmd: cmd, apply: func(m *dbModel) error {
-		if cmd.Out.Low != m.hiLo+1 {
-			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLo)
+		if cmd.Out.Low != m.hiLoMax+1 {
+			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLoMax)
 		}
-		m.hiLo = cmd.Out.High
-		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLo), false)
+		m.hiLoMax = cmd.Out.High
+		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLoMax), false)
 		return nil
 	}}
 }
@@ -246,13 +246,13 @@ func (g *generator) hiLo() action {
 // previous one, and the database must then ignore it. ClusterTx.ID is the database ID under which
 // such transactions appear in change vectors; any 22 characters of base64 will do.
 func (g *generator) applyClusterTx() action {
-	if g.IntN(4) > 0 || g.clusterTx == 0 {
-		g.clusterTx++
+	if g.IntN(4) > 0 || g.lastClusterTxIndex == 0 {
+		g.lastClusterTxIndex++
 	}
-	index := g.clusterTx
+	index := g.lastClusterTxIndex
 	cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: "decisions0123456789012", At: time.Unix(1_700_000_000, 0)}}
 	for range 1 + g.IntN(2) {
-		id, collection := g.id()
+		id, collection := g.idAndCollection()
 		w := database.ClusterTxWrite{ID: id}
 		if g.IntN(3) > 0 {
 			w.Data = putCommand(id, g.documentText(collection), docstore.Any()).In.Data
@@ -260,10 +260,10 @@ func (g *generator) applyClusterTx() action {
 		cmd.Writes = append(cmd.Writes, w)
 	}
 	return action{description: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(m *dbModel) error {
-		if index <= m.clusterTx {
+		if index <= m.lastClusterTxIndex {
 			return nil
 		}
-		m.clusterTx = index
+		m.lastClusterTxIndex = index
 		for _, w := range cmd.Writes {
 			if w.Data == nil {
 				m.delete(w.ID)
@@ -296,7 +296,7 @@ func (g *generator) attachmentContent() string {
 }
 
 func (g *generator) attach() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	attachment := modelAttachment{name: g.attachmentName(), contentType: pick(g, "", "x/y"), content: g.attachmentContent()}
 	cmd := &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: attachment.name, ContentType: attachment.contentType}}
 	return action{description: fmt.Sprintf("attach %s to %s", attachment.name, id), cmd: cmd, uploads: []upload{{cmd, attachment.content}}, apply: func(m *dbModel) error {
@@ -314,7 +314,7 @@ func (g *generator) attach() action {
 // detach draws the deletion of an attachment. Deleting a missing attachment succeeds, but an
 // existing attachment cannot be deleted while its document is in conflict.
 func (g *generator) detach() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	name := g.attachmentName()
 	return action{description: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(m *dbModel) error {
 		key, nameKey := strings.ToLower(id), strings.ToLower(name)
@@ -337,8 +337,8 @@ func (g *generator) detach() action {
 
 // transferAttachment draws a copy or move of an attachment.
 func (g *generator) transferAttachment() action {
-	from, _ := g.id()
-	to, _ := g.id()
+	from, _ := g.idAndCollection()
+	to, _ := g.idAndCollection()
 	in := bundle.AttachmentTransfer{DocumentID: from, Name: g.attachmentName(), ToID: to, ToName: g.attachmentName()}
 	var cmd database.Command = &database.CopyAttachment{In: in}
 	move := g.IntN(2) == 0
@@ -380,7 +380,7 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 // changeCounters draws several operations on the counters of a document. The document itself is
 // written only if the set of counter names changes.
 func (g *generator) changeCounters() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + g.IntN(4) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
@@ -442,7 +442,7 @@ func (g *generator) timeRange() bundle.SeriesRange {
 // changeSeries draws deletes and new entries for a time series. The prefix "INC:" marks an
 // incremental series, whose entries are incremented rather than replaced.
 func (g *generator) changeSeries() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes")}}
 	if g.IntN(4) == 0 {
 		cmd.In.Deletes = []bundle.SeriesRange{g.timeRange()}
@@ -512,8 +512,8 @@ func (m *dbModel) storeSeries(key, name string, s entries, existed bool) {
 }
 
 func (g *generator) copySeries() action {
-	from, _ := g.id()
-	to, _ := g.id()
+	from, _ := g.idAndCollection()
+	to, _ := g.idAndCollection()
 	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: g.timeRange()}
 	return action{description: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(m *dbModel) error {
 		source, target := m.documents[strings.ToLower(from)], m.documents[strings.ToLower(to)]
@@ -537,8 +537,8 @@ func (g *generator) copySeries() action {
 
 // invalidCommand draws a command that must be rejected. Its invalid part follows a valid one, so
 // that the database may have to roll back a change.
-func (g *generator) invalid() action {
-	id, _ := g.id()
+func (g *generator) invalidCommand() action {
+	id, _ := g.idAndCollection()
 	alwaysFails := func(*dbModel) error { return errMustFail }
 	if g.IntN(2) == 0 {
 		return action{description: "a counter without a name", apply: alwaysFails, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
@@ -552,7 +552,7 @@ func (g *generator) invalid() action {
 
 // patch draws a script that changes a document or one of its counters.
 func (g *generator) patch() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	n := g.IntN(1000)
 	cmd := patchCommand(id, `this.n = args.n`, fmt.Sprintf(`{"n":%d}`, n))
 	if g.IntN(2) == 0 {
@@ -598,7 +598,7 @@ func (g *generator) batch() action {
 		combined.description += part.description + "; "
 	}
 	readKind := g.IntN(6)
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	switch readKind {
 	case 0:
 		cmd.Reads.Documents = []database.ReadDocument{{ID: id, Seen: docstore.Missing()}}

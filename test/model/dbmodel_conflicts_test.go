@@ -44,7 +44,7 @@ type remoteWrite struct {
 // addConflict draws a remote write: usually a new one, and sometimes a repeat of the last.
 func (g *generator) addConflict() action {
 	if g.IntN(4) > 0 || g.lastRemote.number == 0 {
-		id, collection := g.id()
+		id, collection := g.idAndCollection()
 		g.lastRemote = remoteWrite{number: g.lastRemote.number + 1, id: id, replica: pick(g, "B", "C")}
 		if g.IntN(4) > 0 {
 			g.lastRemote.text = g.documentText(collection)
@@ -89,7 +89,7 @@ func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 	delete(m.documents, key)
 	delete(m.tombstones, key)
 	m.conflicts[key] = conflict
-	m.writes++
+	m.writeCount++
 	conflict.versions = slices.DeleteFunc(conflict.versions, func(old modelVersion) bool { return old.replica == remote.replica })
 	conflict.versions = append(conflict.versions, modelVersion{replica: remote.replica, text: remote.text, version: -remote.number})
 	return true
@@ -160,7 +160,7 @@ func (dump *dumper) conflicts() error {
 		var extensions docstore.Extensions
 		for _, v := range versions[key] {
 			fmt.Fprintf(&dump.text, "  version %s\n", versionText(string(v.Data.Text())))
-			dump.writeVersion("  version", v.Etag, v.ChangeVector)
+			dump.writeEtagAndVector("  version", v.Etag, v.ChangeVector)
 			if v.Extensions.Flags() != 0 {
 				extensions = v.Extensions
 			}

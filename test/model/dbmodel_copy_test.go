@@ -21,7 +21,7 @@ import (
 // or cluster-wide transactions.
 func (m *dbModel) cloneAsImported() *dbModel {
 	c := m.clone()
-	c.tombstones, c.remoteSeen, c.clusterTx, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
+	c.tombstones, c.remoteSeen, c.lastClusterTxIndex, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
 	return c
 }
 
@@ -47,10 +47,10 @@ func (h *harness) migrate() {
 	} else {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	h.compress = docstore.CompressionPolicy{All: !h.compress.All, Revisions: !h.compress.Revisions}
+	h.compression = docstore.CompressionPolicy{All: !h.compression.All, Revisions: !h.compression.Revisions}
 	db, err := database.Open(h.options)
 	h.must("open a copy", err)
-	db.Store().SetCompressionPolicy(&h.compress)
+	db.Store().SetCompressionPolicy(&h.compression)
 	report, err := exportAndImport(old, db, h.gen.now)
 	h.must("copy", err)
 	if report.ProblemCount > 0 {

@@ -37,8 +37,8 @@ func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	run := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
 	h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel(), options: modelOptions(run.disk)}
 	keep := int64(2)
-	h.model.policy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
-	h.compress = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
+	h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
+	h.compression = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
 	if seed%3 == 0 {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
@@ -121,7 +121,7 @@ func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, 
 		return nil
 	}))
 	h.actionLog = append(h.actionLog, name)
-	h.gen.clusterTx, h.gen.now, h.gen.lastRemote = h.model.clusterTx, r.finalGenerator.now, r.finalGenerator.lastRemote
+	h.gen.lastClusterTxIndex, h.gen.now, h.gen.lastRemote = h.model.lastClusterTxIndex, r.finalGenerator.now, r.finalGenerator.lastRemote
 	// The jobs must finish the work that the power cut interrupted, and must not repeat work that
 	// was committed.
 	h.runBackgroundJobs()

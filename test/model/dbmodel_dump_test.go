@@ -21,18 +21,18 @@ import (
 
 // dumper writes the contents of a database as text, using the same read methods as requests.
 type dumper struct {
-	store        *bundle.Store
-	tx           *storage.ReadTx
-	withVersions bool // include etags and change vectors
-	text         strings.Builder
-	verified     map[blob.Hash]bool // the attachment contents that have been verified
+	store     *bundle.Store
+	tx        *storage.ReadTx
+	withEtags bool // include etags and change vectors
+	text      strings.Builder
+	verified  map[blob.Hash]bool // the attachment contents that have been verified
 }
 
 // dumpDatabase returns the contents in the same form as dbModel.dump. If withEtags is true, the
 // dump also has etags and change vectors, so it distinguishes databases that were written
 // differently.
-func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withVersions bool) (string, error) {
-	dump := &dumper{store: store, tx: tx, withVersions: withVersions, verified: map[blob.Hash]bool{}}
+func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withEtags bool) (string, error) {
+	dump := &dumper{store: store, tx: tx, withEtags: withEtags, verified: map[blob.Hash]bool{}}
 	ids := map[string]string{}
 	for d, err := range store.Since(tx, 0, 0) {
 		if err != nil {
@@ -59,8 +59,8 @@ func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withVersions bool) (s
 	return dump.text.String(), err
 }
 
-func (dump *dumper) writeVersion(label string, etag int64, vector string) {
-	if dump.withVersions {
+func (dump *dumper) writeEtagAndVector(label string, etag int64, vector string) {
+	if dump.withEtags {
 		fmt.Fprintf(&dump.text, "%s: %d, %s\n", label, etag, vector)
 	}
 }
@@ -81,7 +81,7 @@ func (dump *dumper) document(id string) error {
 		break
 	}
 	fmt.Fprintf(&dump.text, "document %s in %s, revised %v, saved %v: %s\n", doc.ID, doc.Collection, doc.Flags&docstore.HasRevisions != 0, saved, doc.Data.Text())
-	dump.writeVersion("document", doc.Etag, doc.ChangeVector)
+	dump.writeEtagAndVector("document", doc.Etag, doc.ChangeVector)
 	return dump.extensions(id, doc.Extensions.Attachments)
 }
 
@@ -100,14 +100,14 @@ func (dump *dumper) extensions(id string, attachments []byte) error {
 			return err
 		}
 		fmt.Fprintf(&dump.text, "  attachment %s\n", attachmentText(&a))
-		dump.writeVersion("  attachment", a.Etag, a.ChangeVector)
+		dump.writeEtagAndVector("  attachment", a.Etag, a.ChangeVector)
 	}
 	for c, err := range dump.store.Counters(dump.tx, id) {
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(&dump.text, "  counter %s: %d\n", c.Name, c.Total)
-		dump.writeVersion("  counter", c.Etag, c.ChangeVector)
+		dump.writeEtagAndVector("  counter", c.Etag, c.ChangeVector)
 	}
 	return dump.series(id)
 }
@@ -204,7 +204,7 @@ func (dump *dumper) revision(key string, r *docstore.Document) error {
 	}
 	fmt.Fprintf(&dump.text, "revision of %s: %s%s", key, deleted,
 		revisionText(string(r.Data.Text()), texts, string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
-	dump.writeVersion("revision", r.Etag, r.ChangeVector)
+	dump.writeEtagAndVector("revision", r.Etag, r.ChangeVector)
 	return nil
 }
 
@@ -239,7 +239,7 @@ func (dump *dumper) counts(documents int64, deleted map[string]string) error {
 		return fmt.Errorf("the number of documents exceeds the sum of the collection counts by %d, want 0", documents)
 	}
 	dump.text.WriteString(c.dump())
-	dump.writeVersion("database", stats.LastEtag, stats.ChangeVector)
+	dump.writeEtagAndVector("database", stats.LastEtag, stats.ChangeVector)
 	return nil
 }
 
@@ -268,7 +268,7 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 // leftoverNameParts holds substrings of the names of the trees and tables that may still have
 // entries after all documents and revisions are deleted: deletion markers, counts, state and
 // trained dictionaries.
-var persistentTables = []string{
+var leftoverNameParts = []string{
 	"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state",
 }
 
@@ -280,11 +280,11 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 	mustRapid(t, db.View(func(tx *storage.ReadTx) error {
 		for name := range tx.Names() {
 			n := countEntries(tx, name)
-			persistent := false
-			for _, part := range persistentTables {
-				persistent = persistent || strings.Contains(name, part)
+			mayHaveEntries := false
+			for _, part := range leftoverNameParts {
+				mayHaveEntries = mayHaveEntries || strings.Contains(name, part)
 			}
-			if n > 0 && !persistent {
+			if n > 0 && !mayHaveEntries {
 				t.Fatalf("after deleting all documents and revisions, %q has %d entries, want 0", name, n)
 			}
 		}

@@ -30,13 +30,13 @@ import (
 
 // harness pairs a database with a model of its expected contents.
 type harness struct {
-	t        rapid.TB
-	gen      *generator
-	options  database.Options
-	compress docstore.CompressionPolicy
-	db       *database.DB
-	model    *dbModel
-	leases   []leasedSnapshot
+	t           rapid.TB
+	gen         *generator
+	options     database.Options
+	compression docstore.CompressionPolicy
+	db          *database.DB
+	model       *dbModel
+	leases      []leasedSnapshot
 	// migrations counts the calls of migrate, so that each new database gets a different ID.
 	migrations int
 	actionLog  []string // descriptions of the recent actions, for failure messages
@@ -55,7 +55,7 @@ func modelOptions(fsys vfs.FS) database.Options {
 }
 
 // drawOptions draws settings that must not affect any result.
-func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
+func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compression docstore.CompressionPolicy) {
 	o = modelOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
 	o.Storage.NoMapping = source.IntN(3) == 0
@@ -70,14 +70,14 @@ func (h *harness) open() {
 	h.t.Helper()
 	db, err := database.Open(h.options)
 	h.must("open", err)
-	h.db, h.leases, h.gen.scripts = db, nil, h.options.Scripts != nil
-	db.Store().SetCompressionPolicy(&h.compress)
+	h.db, h.leases, h.gen.hasScriptEngine = db, nil, h.options.Scripts != nil
+	db.Store().SetCompressionPolicy(&h.compression)
 	h.applyPolicies()
 }
 
 // applyPolicies sets the model's revision policies on the database.
 func (h *harness) applyPolicies() {
-	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.model.policy})
+	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.model.defaultRevisionPolicy})
 	if h.db.Store().SetConflictPolicy(nil); h.model.noConflictRevisions {
 		h.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
 	}
@@ -134,7 +134,7 @@ func (h *harness) runAlone(a action) {
 //
 // An action that the database rejects before queuing it is checked against the state before all of
 // them.
-func (h *harness) runMerged(actions []action) {
+func (h *harness) runInOneGroupCommit(actions []action) {
 	h.t.Helper()
 	errs := make([]error, len(actions))
 	block, blockerDone := newBlocker(), make(chan error, 1)
@@ -146,15 +146,15 @@ func (h *harness) runMerged(actions []action) {
 	var wg sync.WaitGroup
 	// finished counts the calls of Do that have returned. While the writer is blocked, only an
 	// action that was rejected before it was queued can return.
-	var rejected atomic.Int64
+	var finished atomic.Int64
 	for i, a := range actions {
-		before := rejected.Load()
+		before := finished.Load()
 		wg.Go(func() {
 			errs[i] = h.db.Do(context.Background(), a.cmd)
-			rejected.Add(1)
+			finished.Add(1)
 		})
-		h.waitQueued(i+1, &rejected)
-		if rejected.Load() > before {
+		h.waitQueued(i+1, &finished)
+		if finished.Load() > before {
 			h.applyToModel(a, errs[i])
 			actions[i].cmd = nil
 		}
@@ -172,12 +172,12 @@ func (h *harness) runMerged(actions []action) {
 // waitQueued waits until n commands are queued or finished. The background removal of unused
 // attachment contents must be idle (see DB.WaitCleaned): its command would be counted too, and the
 // actions could be reordered.
-func (h *harness) waitQueued(n int, rejected *atomic.Int64) {
+func (h *harness) waitQueued(n int, finished *atomic.Int64) {
 	h.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
 		s, err := h.db.Stats()
 		h.must("stats", err)
-		if s.WritesQueued+int(rejected.Load()) >= n {
+		if s.WritesQueued+int(finished.Load()) >= n {
 			return
 		}
 		if time.Now().After(deadline) {
@@ -200,7 +200,7 @@ func (h *harness) step() {
 	case n < 72:
 		h.db.WaitCleaned()
 		actions := []action{h.gen.next(), h.gen.next(), h.gen.next()}
-		h.runMerged(actions)
+		h.runInOneGroupCommit(actions)
 	case n < 78:
 		h.must("flush", h.db.Env().Flush())
 	case n < 82:
@@ -221,22 +221,22 @@ func (h *harness) step() {
 
 // setPolicy draws new revision policies, and sets them on the model and the database.
 func (h *harness) setPolicy() {
-	h.model.policy = nil
+	h.model.defaultRevisionPolicy = nil
 	if h.gen.IntN(4) > 0 {
-		h.model.policy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
+		h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
 		if keep := int64(h.gen.IntN(4)); keep > 0 {
-			h.model.policy.Keep = &keep
+			h.model.defaultRevisionPolicy.Keep = &keep
 		}
 	}
 	h.model.noConflictRevisions = h.gen.IntN(4) == 0
-	h.actionLog = append(h.actionLog, fmt.Sprintf("revision policy %+v, conflict revisions disabled %v", h.model.policy, h.model.noConflictRevisions))
+	h.actionLog = append(h.actionLog, fmt.Sprintf("revision policy %+v, conflict revisions disabled %v", h.model.defaultRevisionPolicy, h.model.noConflictRevisions))
 	h.applyPolicies()
 }
 
 // lease leases a snapshot, and ends the oldest lease if there are more than two.
 func (h *harness) lease() {
 	h.t.Helper()
-	lease, err := h.db.BeginLease(database.LeaseMax)
+	lease, err := h.db.BeginLease(database.LeaseDurationMax)
 	h.must("lease", err)
 	if h.leases = append(h.leases, leasedSnapshot{lease.Token, h.model.dump()}); len(h.leases) > 2 {
 		h.must("end lease", h.db.EndLease(h.leases[0].token))
@@ -277,9 +277,9 @@ func (h *harness) check() {
 // conflict first gets a document, so that there is something to delete.
 func (h *harness) deleteAll() {
 	h.t.Helper()
-	h.model.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
+	h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{PurgeOnDelete: true}
 	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
-		Default: h.model.policy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.model.policy},
+		Default: h.model.defaultRevisionPolicy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.model.defaultRevisionPolicy},
 	})
 	for _, key := range slices.Concat(sortedKeys(h.model.documents), sortedKeys(h.model.conflicts), sortedKeys(h.model.revisions)) {
 		if h.model.documents[key] == nil {
@@ -303,7 +303,7 @@ func TestDatabase_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		source := rapidSource{t}
 		h := &harness{t: t, gen: newGenerator(source), model: newDBModel()}
-		h.options, h.compress = drawOptions(source, engine)
+		h.options, h.compression = drawOptions(source, engine)
 		h.open()
 		defer func() { h.must("close", h.db.Close()) }()
 		h.setPolicy()

@@ -63,7 +63,7 @@ func seriesPolicies() *timeseries.Configuration {
 
 // rollUp draws a command that rolls up one series and enforces its retention.
 func (g *generator) rollUp() action {
-	id, _ := g.id()
+	id, _ := g.idAndCollection()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
 	return action{description: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(m *dbModel) error {
 		if m.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
@@ -80,9 +80,9 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 		return
 	}
 	d.beginWrite()
-	changed := false // A series was created or removed. Only then is the document itself written.
+	namesChanged := false // A series was created or removed. Only then is the document itself written.
 	set := func(name string, s entries) {
-		changed = changed || (len(s) > 0) != (len(d.series[name]) > 0)
+		namesChanged = namesChanged || (len(s) > 0) != (len(d.series[name]) > 0)
 		if delete(d.series, name); len(s) > 0 {
 			d.series[name] = s
 		}
@@ -105,7 +105,7 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 		maps.DeleteFunc(remaining, func(at timeseries.Instant, _ []float64) bool { return at < cutoff })
 		set(name, remaining)
 	}
-	if changed {
+	if namesChanged {
 		m.endWrite(key)
 	}
 }
@@ -115,10 +115,10 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 // entries may be partly removed. The six values of an entry are first, last, min, max, sum and
 // count.
 func expectedRollup(source, existing entries, frame, cutoff, now timeseries.Instant) entries {
-	sums := entries{}
+	rollups := entries{}
 	for at, sum := range existing {
 		if at < cutoff {
-			sums[at] = sum
+			rollups[at] = sum
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(source)) {
@@ -130,12 +130,12 @@ func expectedRollup(source, existing entries, frame, cutoff, now timeseries.Inst
 		if len(v) == 1 {
 			v = []float64{v[0], v[0], v[0], v[0], v[0], 1}
 		}
-		if s := sums[start]; s != nil {
+		if s := rollups[start]; s != nil {
 			v = []float64{s[0], v[1], min(s[2], v[2]), max(s[3], v[3]), s[4] + v[4], s[5] + v[5]}
 		}
-		sums[start] = v
+		rollups[start] = v
 	}
-	return sums
+	return rollups
 }
 
 // rollUpAll runs all due time series policies on the model and the database.

@@ -33,7 +33,7 @@ func (v variant) apply(h *harness) {
 	if v.encrypted {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	h.compress = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
+	h.compression = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
 }
 
 // TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants, and compares
@@ -57,10 +57,10 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	defer engine.Close()
 	first := envUint("ROOKERY_SAME_ANSWER_SEED", 1)
 	for seed := first; seed < first+uint64(runs/len(variants)); seed++ {
-		var answers []string
-		for number, variant := range variants {
+		var plainDumps []string
+		for variantIndex, variant := range variants {
 			h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel()}
-			h.options, h.compress = drawOptions(rand.New(rand.NewPCG(seed, 2+uint64(number))), engine)
+			h.options, h.compression = drawOptions(rand.New(rand.NewPCG(seed, 2+uint64(variantIndex))), engine)
 			variant.apply(h)
 			h.actionLog = []string{fmt.Sprintf("ROOKERY_SAME_ANSWER_SEED=%d, %+v", seed, variant)}
 			h.open()
@@ -69,12 +69,12 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 				if step%10 != 9 {
 					continue
 				}
-				answer := h.dump()
-				if checkpoint := step / 10; number == 0 {
-					answers = append(answers, answer)
-				} else if answer != answers[checkpoint] {
+				got := h.dump()
+				if checkpoint := step / 10; variantIndex == 0 {
+					plainDumps = append(plainDumps, got)
+				} else if got != plainDumps[checkpoint] {
 					t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, %+v, step %d (-plain +variant):\n%s", seed, variant, step,
-						truncate(cmp.Diff(strings.Split(answers[checkpoint], "\n"), strings.Split(answer, "\n"))))
+						truncate(cmp.Diff(strings.Split(plainDumps[checkpoint], "\n"), strings.Split(got, "\n"))))
 				}
 			}
 			h.check()

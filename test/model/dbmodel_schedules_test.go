@@ -54,8 +54,8 @@ func scheduledTime(text string, schedule docstore.Schedule) string {
 func (g *generator) applySchedule() action {
 	cmd := &database.ApplySchedule{Schedule: pick(g, docstore.Expiration, docstore.Refresh), Now: g.now, Limit: pick(g, 1, 2, 256)}
 	return action{description: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(m *dbModel) error {
-		if n := m.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
-			return fmt.Errorf("ApplySchedule processed %d documents, want %d", cmd.Done, n)
+		if n := m.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Processed {
+			return fmt.Errorf("ApplySchedule processed %d documents, want %d", cmd.Processed, n)
 		}
 		return nil
 	}}

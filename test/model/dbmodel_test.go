@@ -24,15 +24,15 @@ type dbModel struct {
 	remoteSeen map[remoteKey]int          // the number of the last write seen from each other replica
 	// writeCount is the number of writes so far. It numbers the versions of documents, in place of
 	// etags.
-	writes int
+	writeCount int
 	// hiLoMax is the end of the last HiLo range.
-	hiLo      int64
-	clusterTx int64 // the index of the last cluster-wide transaction
+	hiLoMax            int64
+	lastClusterTxIndex int64 // the index of the last cluster-wide transaction
 	// defaultRevisionPolicy applies to all collections except the one for HiLo. It is nil if
 	// revisions are off.
-	policy              *docstore.RevisionPolicy
-	purged              bool // tombstones have been purged
-	noConflictRevisions bool // conflicting versions do not become revisions
+	defaultRevisionPolicy *docstore.RevisionPolicy
+	purged                bool // tombstones have been purged
+	noConflictRevisions   bool // conflicting versions do not become revisions
 }
 
 // modelDocument is a document with its extensions.
@@ -99,7 +99,7 @@ func (m *dbModel) revisionPolicy(collection string) *docstore.RevisionPolicy {
 	if collection == docstore.HiLoCollection {
 		return nil
 	}
-	return m.policy
+	return m.defaultRevisionPolicy
 }
 
 // beginWrite records the state of the document before an action changes it.
@@ -117,12 +117,12 @@ func (m *dbModel) endWrite(key string) {
 		m.revisions[key] = append(m.revisions[key], *d.before)
 	}
 	d.before = nil
-	m.writes++
-	d.version = m.writes
+	m.writeCount++
+	d.version = m.writeCount
 	if p := m.revisionPolicy(d.collection); p != nil {
 		d.hasRevisions = true
 		m.addRevision(key)
-		m.purgeRevisions(key, p)
+		m.trimRevisions(key, p)
 	}
 }
 
@@ -151,7 +151,7 @@ func (m *dbModel) isCurrentSaved(key string) bool {
 }
 
 // trimRevisions removes the oldest revisions of a document, beyond the number that p keeps.
-func (m *dbModel) purgeRevisions(key string, p *docstore.RevisionPolicy) {
+func (m *dbModel) trimRevisions(key string, p *docstore.RevisionPolicy) {
 	if p.Keep != nil {
 		list := m.revisions[key]
 		m.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]
@@ -195,7 +195,7 @@ func (m *dbModel) delete(id string) (existed bool) {
 	}
 	delete(m.documents, key)
 	m.tombstones[key] = d.id
-	m.writes++
+	m.writeCount++
 	switch {
 	case p != nil && p.PurgeOnDelete:
 		delete(m.revisions, key)
@@ -204,9 +204,9 @@ func (m *dbModel) delete(id string) (existed bool) {
 		if d.collection != docstore.EmptyCollection {
 			deleted.text = fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, d.collection)
 		}
-		m.revisions[key] = append(m.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: m.writes})
+		m.revisions[key] = append(m.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: m.writeCount})
 		if p != nil {
-			m.purgeRevisions(key, p)
+			m.trimRevisions(key, p)
 		}
 	}
 	return true
@@ -222,8 +222,8 @@ func (m *dbModel) saveRevision(id string) bool {
 	case d == nil:
 		return false
 	case !d.hasRevisions:
-		m.writes++
-		d.version, d.hasRevisions = m.writes, true
+		m.writeCount++
+		d.version, d.hasRevisions = m.writeCount, true
 		m.addRevision(key)
 	case !m.isCurrentSaved(key):
 		m.addRevision(key)
@@ -307,11 +307,11 @@ func (d *modelDocument) revisionText() string {
 	return revisionText(d.text, attachments, jsonObject(counters), jsonObject(series))
 }
 
-func jsonObject(members []string) string {
-	if len(members) == 0 {
+func jsonObject(properties []string) string {
+	if len(properties) == 0 {
 		return ""
 	}
-	return "{" + strings.Join(members, ",") + "}"
+	return "{" + strings.Join(properties, ",") + "}"
 }
 
 func revisionText(body string, attachments []string, counters, series string) string {

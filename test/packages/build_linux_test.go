@@ -32,14 +32,14 @@ func TestTar_HonorsGOOSAndGOARCH(t *testing.T) {
 // Each script builds Rookery in another way and prints its version. In the scripts, $1 is the
 // scratch repository, $2 the directory of the module proxy, $3 the version, and $4 the source of a
 // program that embeds Rookery.
-func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
+func TestVersion_IsReportedByEveryKindOfBuild(t *testing.T) {
 	dir, version := checkout(t)
-	proxy := publish(t, dir, version)
+	proxy := writeModuleProxy(t, dir, version)
 	// useLocalProxy is the start of a script that makes the go command download Rookery from the
 	// proxy directory. Third-party modules come from the module cache, which has the layout of a
 	// proxy.
-	const fromProxy = `export GOPROXY="file://$2,file://$(go env GOMODCACHE)/cache/download" GONOSUMDB='*' GOMODCACHE=$2.cache GOFLAGS="$GOFLAGS -modcacherw"; `
-	const embedding = `package main
+	const useLocalProxy = `export GOPROXY="file://$2,file://$(go env GOMODCACHE)/cache/download" GONOSUMDB='*' GOMODCACHE=$2.cache GOFLAGS="$GOFLAGS -modcacherw"; `
+	const embeddingProgram = `package main
 		import ("io"; "os"; "` + module + `")
 		func main() {
 			node, _ := rookery.Open(rookery.Options{})
@@ -57,14 +57,14 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 			`git -C "$1" archive HEAD | tar -x; make tar >&2; TZ=UTC tar -tvf bin/packages/*.tar.gz`,
 			"2026-01-31 12:00 rookery-" + version + "-linux",
 		},
-		{"go install", fromProxy + `GOBIN=$PWD go install ` + module + `/cmd/rookery@$3; ./rookery version`, "rookery " + version + " "},
+		{"go install", useLocalProxy + `GOBIN=$PWD go install ` + module + `/cmd/rookery@$3; ./rookery version`, "rookery " + version + " "},
 		{
-			"embedded", fromProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`,
+			"embedded", useLocalProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`,
 			`"RookeryVersion":"` + version + `"`,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			wantContains(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embedding), c.want)
+			wantContains(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embeddingProgram), c.want)
 		})
 	}
 }
@@ -72,7 +72,7 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 // writeModuleProxy writes the sources in dir as the given version of the module to a new directory
 // with the layout of a module proxy, and returns that directory. See
 // https://go.dev/ref/mod#goproxy-protocol.
-func publish(t *testing.T, dir, version string) string {
+func writeModuleProxy(t *testing.T, dir, version string) string {
 	t.Helper()
 	proxy := filepath.Join(t.TempDir(), "proxy")
 	versionDir := filepath.Join(proxy, module, "@v")

@@ -10,7 +10,7 @@ import (
 // debianUnit is the path at which the Debian package installs the systemd unit file.
 const debianUnit = "/usr/lib/systemd/system/rookery.service"
 
-func install(t *testing.T, root, deb string) {
+func installDeb(t *testing.T, root, deb string) {
 	t.Helper()
 	sh(t, root, `cp "$1" rookery.deb`, deb)
 	shInRoot(t, root, "dpkg --install rookery.deb")
@@ -30,7 +30,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	shInRoot(t, root, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$@" >>/asked\n[ "${2-}" != is-enabled ] || echo enabled\n' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl`)
 	systemctlCalls := func() string { return shInRoot(t, root, "cat /asked; : >/asked") }
 
-	install(t, root, older+"/older.deb")
+	installDeb(t, root, older+"/older.deb")
 	wantContains(t, systemctlCalls(), "daemon-reload", "restart rookery.service")
 	wantContains(t, shInRoot(t, root, `dpkg --verify rookery; test -L /etc/systemd/system/multi-user.target.wants/rookery.service; rookery version`),
 		"rookery "+tag+" ")
@@ -45,7 +45,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	}
 
 	shInRoot(t, root, "echo ROOKERY_Logs_Mode=Information >>/etc/rookery/rookery.env; rm /etc/systemd/system/multi-user.target.wants/rookery.service")
-	install(t, root, packageFile(t, "*.deb"))
+	installDeb(t, root, packageFile(t, "*.deb"))
 	if got := systemctlCalls(); !strings.Contains(got, "restart rookery.service") || strings.Contains(got, "stop") {
 		t.Errorf("an upgrade must restart the server without stopping it first, but the systemctl calls were:\n%s", got)
 	}
@@ -65,7 +65,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	if leftover := shInRoot(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); leftover != "" {
 		t.Errorf("files remain after a purge, want none:\n%s", leftover)
 	}
-	install(t, root, packageFile(t, "*.deb"))
+	installDeb(t, root, packageFile(t, "*.deb"))
 	readService(t, root, debianUnit).start(t)
 	plainUser.wantShopData(t)
 }

@@ -54,7 +54,7 @@ func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd
 // startServer runs the image's default command, with additional environment variables. It checks
 // that the image's health check fails before the server has started, and passes afterwards. The
 // first word of Healthcheck.Test is the keyword CMD, and the rest is the command.
-func (c container) run(t *testing.T, env ...string) (stop func()) {
+func (c container) startServer(t *testing.T, env ...string) (stop func()) {
 	t.Helper()
 	healthCheck := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }
 	if out, err := healthCheck(); err == nil {
@@ -69,7 +69,7 @@ func (c container) run(t *testing.T, env ...string) (stop func()) {
 
 func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 	first := unpack(t)
-	stop := first.run(t)
+	stop := first.startServer(t)
 	dataDir := first.root + first.Config.WorkingDir
 	newTLSUser(t, dataDir, false).wantStatus(t, http.StatusForbidden, "GET", "/databases", "")
 	admin := newTLSUser(t, dataDir, true)
@@ -81,7 +81,7 @@ func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 		must(t, os.Remove(second.root+volume))
 		must(t, os.Rename(first.root+volume, second.root+volume))
 	}
-	second.run(t, "ROOKERY_PublicServerUrl=https://localhost:8080")
+	second.startServer(t, "ROOKERY_PublicServerUrl=https://localhost:8080")
 	admin.wantShopData(t)
 }
 
@@ -93,7 +93,7 @@ func TestImage_RequiresOptInForPlainHTTP(t *testing.T) {
 		t.Error("an unsecured server started on a public address without the opt-in, want an error")
 	}
 	wantContains(t, string(out), "Security.UnsecuredAccessAllowed")
-	c.run(t, append(unsecured, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
+	c.startServer(t, append(unsecured, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
 	plainUser.exercise(t, plainShop)
 }
 

@@ -48,9 +48,9 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	shInRoot(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
 	// The server sends its notification to this socket. The "@" makes it an abstract socket, which
 	// is private to this network namespace.
-	manager, err := net.ListenPacket("unixgram", "@rookery-test")
+	notifySocket, err := net.ListenPacket("unixgram", "@rookery-test")
 	must(t, err)
-	defer manager.Close()
+	defer notifySocket.Close()
 
 	args := slices.Concat(wrapper, []string{sh(t, "/", "command -v chroot"), "--userspec=" + owner, s.root}, strings.Fields(s.keys["ExecStart"][0]))
 	cmd := exec.Command(args[0], args[1:]...)
@@ -59,8 +59,8 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 		[]string{"NOTIFY_SOCKET=@rookery-test"})
 	stop = serve(t, cmd)
 
-	must(t, manager.SetDeadline(time.Now().Add(time.Minute)))
-	message, err := io.ReadAll(io.LimitReader(manager.(*net.UnixConn), int64(len("READY=1"))))
+	must(t, notifySocket.SetDeadline(time.Now().Add(time.Minute)))
+	message, err := io.ReadAll(io.LimitReader(notifySocket.(*net.UnixConn), int64(len("READY=1"))))
 	if err != nil || string(message) != "READY=1" {
 		t.Fatalf("the notification to systemd is %q, %v; want READY=1", message, err)
 	}
@@ -99,7 +99,7 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 // "~", denies some.
 func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 	root := newDebian(t)
-	install(t, root, packageFile(t, "*.deb"))
+	installDeb(t, root, packageFile(t, "*.deb"))
 	shInRoot(t, root, `sed -i 's/^#ROOKERY_Setup_Mode/ROOKERY_Setup_Mode/' /etc/rookery/rookery.env
 		printf '#!/bin/sh\nprintf %%032d 7\n' >/usr/local/bin/master-key; chmod 755 /usr/local/bin/master-key
 		echo ROOKERY_Security_MasterKey_Exec=/usr/local/bin/master-key >>/etc/rookery/rookery.env`)
@@ -128,8 +128,8 @@ func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 		}
 	}
 	wantContains(t, s.keys["RestrictAddressFamilies"][0], findInTrace(`socket\((AF_\w+)`)...)
-	if writable := findInTrace(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
-		t.Errorf("the server uses %s, which MemoryDenyWriteExecute denies", writable)
+	if executableMappings := findInTrace(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); executableMappings != nil {
+		t.Errorf("the server uses %s, which MemoryDenyWriteExecute denies", executableMappings)
 	}
 	for _, name := range findInTrace(`openat\(AT_FDCWD, "([^"]+)", O_(?:RDWR|WRONLY)`) {
 		if !strings.HasPrefix(name, "/var/lib/rookery") && name != os.DevNull {

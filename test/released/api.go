@@ -80,16 +80,16 @@ func newExportImporter(packages []string) (types.Importer, error) {
 
 // apiWriter collects declarations that refer to exported names, and the imports that they need.
 type apiWriter struct {
-	pkg     *types.Package
-	doc     types.Type // the generated file's empty struct "doc", which instantiates generics
-	imports map[string]bool
-	body    bytes.Buffer
+	pkg          *types.Package
+	typeArgument types.Type // the generated file's empty struct "doc", which instantiates generics
+	imports      map[string]bool
+	body         bytes.Buffer
 }
 
 func newAPIWriter() *apiWriter {
 	pkg := types.NewPackage("api", "api")
 	doc := types.NewNamed(types.NewTypeName(token.NoPos, pkg, "doc", nil), types.NewStruct(nil, nil), nil)
-	return &apiWriter{pkg: pkg, doc: doc, imports: map[string]bool{}}
+	return &apiWriter{pkg: pkg, typeArgument: doc, imports: map[string]bool{}}
 }
 
 func (w *apiWriter) linef(layout string, args ...any) { fmt.Fprintf(&w.body, layout+"\n", args...) }
@@ -135,7 +135,7 @@ func (w *apiWriter) writeFunc(qualifiedName string, sig *types.Signature) {
 // instantiate instantiates a generic type or signature, with w.typeArgument for each of its n type
 // parameters.
 func (w *apiWriter) instantiate(t types.Type, n int) types.Type {
-	instance, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.doc}, n), false)
+	instance, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.typeArgument}, n), false)
 	if err != nil {
 		panic("BUG: " + err.Error()) // without validation, only a wrong number of arguments can fail
 	}

@@ -180,10 +180,10 @@ func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
 // defineTask creates the backup task, or updates it if it exists. The cron schedule matches only a
 // February 29 that is a Sunday, so that in practice only runTask starts backups.
 func (b *recordedBackup) defineTask(s *server, dir string, continuous bool) error {
-	const rarely = "0 0 29 2 */7"
+	const rareSchedule = "0 0 29 2 */7"
 	task := map[string]any{
-		"TaskId": b.taskID, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely,
-		"IncrementalBackupFrequency": rarely, "Continuous": continuous,
+		"TaskId": b.taskID, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rareSchedule,
+		"IncrementalBackupFrequency": rareSchedule, "Continuous": continuous,
 		"LocalSettings": map[string]string{"FolderPath": dir},
 	}
 	if b.Key != "" {
@@ -196,10 +196,10 @@ func (b *recordedBackup) defineTask(s *server, dir string, continuous bool) erro
 }
 
 // runTask runs a full or an incremental backup, waits for it, and returns the name of its file.
-func (b *recordedBackup) runTask(s *server, full bool) (file string, err error) {
+func (b *recordedBackup) runTask(s *server, isFull bool) (file string, err error) {
 	var result struct{ LocalBackup struct{ FileName string } }
 	base := "/databases/" + b.Database
-	err = s.runOperation(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.taskID, full), nil, &result)
+	err = s.runOperation(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.taskID, isFull), nil, &result)
 	return result.LocalBackup.FileName, err
 }
 

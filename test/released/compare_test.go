@@ -9,11 +9,11 @@ import (
 // diffChecker returns a function that calls diffFunc with the JSON values before and after, and
 // checks the result. want is a substring of the expected description of the difference, or empty if
 // diffFunc should find none.
-func diffChecker(t *testing.T, compare func(location string, want, got json.RawMessage) string) func(before, after, want string) {
+func diffChecker(t *testing.T, diffFunc func(location string, want, got json.RawMessage) string) func(before, after, want string) {
 	t.Helper()
 	return func(before, after, want string) {
 		t.Helper()
-		got := compare("", json.RawMessage(before), json.RawMessage(after))
+		got := diffFunc("", json.RawMessage(before), json.RawMessage(after))
 		if got == "" != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("compare(%s, %s) = %q, want %q", before, after, got, want)
 		}

@@ -87,7 +87,7 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 	}
 }
 
-func TestUnrecordedFormats_FindsNewFormats(t *testing.T) {
+func TestUnrecordedFormats_ReportsChangedFormatsButNotNewOnes(t *testing.T) {
 	recorded := []string{"page.magic 0x1", "page.version 1", "page.version 2"}
 	check := func(line string, want bool) {
 		t.Helper()

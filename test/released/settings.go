@@ -41,8 +41,8 @@ func fetchSettings(s *server) ([]effectiveSetting, error) {
 
 // checkSettingsCovered returns an error that lists the settings of the binary that settings.txt
 // does not cover.
-func checkSettingsCovered(binary, testdata, dir string) error {
-	s, err := start(binary, dir)
+func checkSettingsCovered(binary, testdata, dataDir string) error {
+	s, err := start(binary, dataDir)
 	if err != nil {
 		return err
 	}

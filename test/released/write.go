@@ -30,13 +30,13 @@ func writeData(binary, testdata, dir string) error {
 // writeStopped creates a data directory that uses every feature. It sends the given requests and
 // generatedRequests, each of the form "METHOD PATH BODY". It then waits until the time series have
 // been rolled up and the indexes are up to date, and stops the server cleanly.
-func writeStopped(binary, dir string, lines []string, queries []query) error {
+func writeStopped(binary, dir string, requests []string, queries []query) error {
 	s, err := start(binary, dir)
 	if err != nil {
 		return err
 	}
 	defer s.kill()
-	for _, line := range append(lines, generatedRequests()...) {
+	for _, line := range append(requests, generatedRequests()...) {
 		method, rest, _ := strings.Cut(line, " ")
 		path, body, _ := strings.Cut(rest, " ")
 		if _, err := s.requestOK(method, path, body); err != nil {
@@ -62,20 +62,20 @@ func generatedRequests() []string {
 	for i := range list {
 		list[i] = fmt.Sprintf(`{"N":%d,"V":%d.50}`, i, i%100)
 	}
-	names := `{"` + strings.Join(strings.Fields(text)[:8], `":"`+text[:130000]+`","x`) + `":0}`
+	largeObject := `{"` + strings.Join(strings.Fields(text)[:8], `":"`+text[:130000]+`","x`) + `":0}`
 	requests := []string{
 		`PUT /databases/Shop/docs?id=large/text {"Text":"` + text + `","@metadata":{"@collection":"Large"}}`,
 		`PUT /databases/Shop/docs?id=large/list {"List":[` + strings.Join(list, ",") + `],"@metadata":{"@collection":"Large"}}`,
-		`PUT /databases/Shop/docs?id=large/words {"Words":` + names + `,"@metadata":{"@collection":"Large"}}`,
+		`PUT /databases/Shop/docs?id=large/words {"Words":` + largeObject + `,"@metadata":{"@collection":"Large"}}`,
 		"PUT /databases/Shop/attachments?id=large/text&name=large.txt " + text[:500000],
 	}
-	var orders, small, heartRates []string
+	var shopOrders, smallOrders, heartRates []string
 	for i := range 60 {
-		orders = append(orders, fmt.Sprintf(`{"Id":"orders/%d-A","Type":"PUT","Document":{"Product":"products/%s","Quantity":%d,"@metadata":{"@collection":"Orders"}}}`,
+		shopOrders = append(shopOrders, fmt.Sprintf(`{"Id":"orders/%d-A","Type":"PUT","Document":{"Product":"products/%s","Quantity":%d,"@metadata":{"@collection":"Orders"}}}`,
 			i, []string{"tea", "coffee", "ink"}[i%3], i))
 	}
 	for i := range 400 {
-		small = append(small, fmt.Sprintf(`{"Id":"orders/%d","Type":"PUT","Document":{"Number":%d,"City":%q,"Total":%d.%02d,"Note":"delivered to the door, as always","@metadata":{"@collection":"Orders"}}}`,
+		smallOrders = append(smallOrders, fmt.Sprintf(`{"Id":"orders/%d","Type":"PUT","Document":{"Number":%d,"City":%q,"Total":%d.%02d,"Note":"delivered to the door, as always","@metadata":{"@collection":"Orders"}}}`,
 			i, i, []string{"London", "Wien", "Bologna", "Łódź"}[i%4], i*7, i%100))
 	}
 	first := time.Date(2025, 11, 1, 0, 0, 0, 0, time.UTC)
@@ -84,8 +84,8 @@ func generatedRequests() []string {
 		heartRates = append(heartRates, fmt.Sprintf(`{"Timestamp":%q,"Values":[%d.5,%d],"Tag":"watches/%d"}`, at, 60+i%41, i%2, i%3))
 	}
 	return append(requests,
-		"POST /databases/Shop/bulk_insert ["+strings.Join(orders, ",")+"]",
-		"POST /databases/Small/bulk_insert ["+strings.Join(small, ",")+"]",
+		"POST /databases/Shop/bulk_insert ["+strings.Join(shopOrders, ",")+"]",
+		"POST /databases/Small/bulk_insert ["+strings.Join(smallOrders, ",")+"]",
 		`POST /databases/Shop/timeseries?docId=users/1 {"Name":"HeartRate","Appends":[`+strings.Join(heartRates, ",")+"]}")
 }
 

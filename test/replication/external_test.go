@@ -15,11 +15,11 @@ import (
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
-	toA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
+	proxyToA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
 	if out := a.run("replication", "add", a.shopURL, b.shopURL, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
 		t.Errorf("replication add printed %q, want it to report the connection", out)
 	}
-	b.run("replication", "add", b.shopURL, "http://"+toA.Address+"/Shop")
+	b.run("replication", "add", b.shopURL, "http://"+proxyToA.Address+"/Shop")
 	noise := make([]byte, 1<<20)
 	_, _ = rand.Read(noise) // incompressible, so that an echo would show in the byte count
 	large := base64.StdEncoding.EncodeToString(noise)
@@ -27,7 +27,7 @@ func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	b.awaitValue(large, "large")
 	b.put("b", "marker")
 	a.awaitValue("b", "marker")
-	if _, bytes := toA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
+	if _, bytes := proxyToA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
 		t.Errorf("%d bytes passed from B to A, want less than a tenth of the document (no echo)", bytes)
 	}
 	b.run("document", "delete", b.shopURL, "large")
@@ -49,7 +49,7 @@ func TestConflicts_ResolveIdenticallyOnBothSides(t *testing.T) {
 	b.awaitValue("after", "x")
 }
 
-func TestDelay_DefersChangesUntilRemoved(t *testing.T) {
+func TestDelay_DefersChangesUntilDelayIsRemoved(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	a.put("1", "x")
@@ -109,7 +109,7 @@ func TestDestination_IsDiscoveredThroughNodeWithoutReplica(t *testing.T) {
 	from.awaitStatus("Connected to " + to.PublicURLs()[0])
 }
 
-func TestDestination_NeedsTheClusterVersion(t *testing.T) {
+func TestDestination_NeedsClusterVersion5(t *testing.T) {
 	t.Parallel()
 	from, to := startPlain(t), startServer(t, nil, "--ServerUrl=http://127.0.0.1:0", "--Cluster.MaximalAllowedClusterVersion=4").createShop()
 	from.put("1", "x")

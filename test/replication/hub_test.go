@@ -13,10 +13,10 @@ import (
 // grantAndConnect gives a sink access to the hub "stores", and connects it. "hub grant" writes the
 // credentials to a file named after accessName, with the extension .sink, which "sink add" reads.
 // grantFlags may limit the access to certain document IDs.
-func grantAndConnect(hub, sink *server, name string, paths ...string) {
+func grantAndConnect(hub, sink *server, accessName string, grantFlags ...string) {
 	hub.t.Helper()
-	hub.run(append([]string{"replication", "hub", "grant", hub.shopURL, "stores", name}, paths...)...)
-	sink.run("replication", "sink", "add", sink.shopURL, hub.path(name+".sink"))
+	hub.run(append([]string{"replication", "hub", "grant", hub.shopURL, "stores", accessName}, grantFlags...)...)
+	sink.run("replication", "sink", "add", sink.shopURL, hub.path(accessName+".sink"))
 }
 
 func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
@@ -142,11 +142,11 @@ func (c testCluster) mustRequest(node int, request string, body any) {
 }
 
 // addSink creates a sink task for the hub "stores" at hubURL, which replicates in both directions.
-func (c testCluster) addSink(name string, node int, url string) {
+func (c testCluster) addSink(name string, preferredNode int, hubURL string) {
 	c.t.Helper()
-	c.mustRequest(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
+	c.mustRequest(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{hubURL}})
 	c.mustRequest(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
-		"Name": name, "ConnectionStringName": name, "HubName": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": nodes.Tag(node),
+		"Name": name, "ConnectionStringName": name, "HubName": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": nodes.Tag(preferredNode),
 	}})
 }
 

@@ -79,27 +79,27 @@ func (s *server) listedPorts() (ports []string) {
 // another.
 func TestPorts_MatchTheManual(t *testing.T) {
 	t.Parallel()
-	first := startSecured(t)
-	token := regexp.MustCompile(`rkj1-\S+`).FindString(first.run("cluster", "token", "create", first.url))
-	second := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=https://127.0.0.1:0", "--join", first.url, "--token", token)...)
-	second.cert = first.cert
-	plain := startPlain(t)
-	other := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plain.url)...)
-	for _, s := range []*server{first, plain} {
+	securedA := startSecured(t)
+	token := regexp.MustCompile(`rkj1-\S+`).FindString(securedA.run("cluster", "token", "create", securedA.url))
+	securedB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=https://127.0.0.1:0", "--join", securedA.url, "--token", token)...)
+	securedB.cert = securedA.cert
+	plainA := startPlain(t)
+	plainB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plainA.url)...)
+	for _, s := range []*server{securedA, plainA} {
 		outside.Await(t, "the second node gets a replica", func() error {
 			_, err := s.tryRun("", "database", "replica", "add", s.shopURL, "B")
 			return err
 		})
 	}
-	first.run("replication", "hub", "create", first.shopURL, "stores")
-	grantAndConnect(first, plain, "plain")
-	first.run("replication", "add", first.shopURL, plain.shopURL)
-	first.awaitStatus("Connected to")
-	plain.awaitStatus("Connected to")
+	securedA.run("replication", "hub", "create", securedA.shopURL, "stores")
+	grantAndConnect(securedA, plainA, "plain")
+	securedA.run("replication", "add", securedA.shopURL, plainA.shopURL)
+	securedA.awaitStatus("Connected to")
+	plainA.awaitStatus("Connected to")
 
-	servers, listed := []*server{first, second, plain, other}, []string{}
+	servers, allListedPorts := []*server{securedA, securedB, plainA, plainB}, []string{}
 	for _, s := range servers {
-		listed = append(listed, s.listedPorts()...)
+		allListedPorts = append(allListedPorts, s.listedPorts()...)
 	}
 	for _, s := range servers {
 		var listening []string
@@ -108,7 +108,7 @@ func TestPorts_MatchTheManual(t *testing.T) {
 			switch {
 			case sock.listening:
 				listening = append(listening, sock.local)
-			case sock.protocol == "tcp" && (slices.Contains(ownPorts, sock.local) || slices.Contains(listed, sock.remote)):
+			case sock.protocol == "tcp" && (slices.Contains(ownPorts, sock.local) || slices.Contains(allListedPorts, sock.remote)):
 				connections++
 			default:
 				t.Errorf("%s has a socket that the manual does not explain: %+v", s.url, sock)

@@ -212,8 +212,8 @@ func extractCertificate(t *testing.T, sinkFile string) string {
 	t.Helper()
 	text, err := os.ReadFile(sinkFile)
 	must(t, err)
-	var bundle struct{ Certificate []byte }
-	must(t, json.Unmarshal(text, &bundle))
-	must(t, os.WriteFile(sinkFile+".pfx", bundle.Certificate, 0o600))
+	var sinkConfig struct{ Certificate []byte }
+	must(t, json.Unmarshal(text, &sinkConfig))
+	must(t, os.WriteFile(sinkFile+".pfx", sinkConfig.Certificate, 0o600))
 	return sinkFile + ".pfx"
 }

@@ -196,7 +196,7 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 func TestRun_AppliesValidJournalRecords(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
-	outdated, missing := 0, 0
+	outdated, roundsWithLostRecords := 0, 0
 	for i := range numRounds(t, 15, 9) {
 		db := salvagetest.Build(t, crashShape(uint64(i)%6))
 		undamaged := runSalvage(t, db.Disk)
@@ -210,15 +210,15 @@ func TestRun_AppliesValidJournalRecords(t *testing.T) {
 			}
 		}
 		if got.report.Journals.Applied < undamaged.report.Journals.Applied {
-			missing++
+			roundsWithLostRecords++
 		}
 		outdated += got.report.Journals.Outdated
 		if t.Failed() {
 			t.Fatalf("round %d: %+v", i, got.report.Journals)
 		}
 	}
-	if outdated == 0 || missing == 0 {
-		t.Errorf("%d pages were outdated and %d rounds lost records, want both above 0, or the test damages nothing", outdated, missing)
+	if outdated == 0 || roundsWithLostRecords == 0 {
+		t.Errorf("%d pages were outdated and %d rounds lost records, want both above 0, or the test damages nothing", outdated, roundsWithLostRecords)
 	}
 }
 
@@ -300,7 +300,7 @@ func TestRun_UsesNewerHeader(t *testing.T) {
 	db := salvagetest.Build(t, smallShape(2))
 	removeJournals(t, db.Disk)
 	for _, name := range []string{headerOne, headerTwo} {
-		newer := readFile(t, db.Disk, name)
+		original := readFile(t, db.Disk, name)
 		db.Disk.Corrupt(name, func(b []byte) []byte {
 			binary.LittleEndian.PutUint64(b[32:], 1)                     // sequence
 			binary.LittleEndian.PutUint64(b[40:], 5)                     // transaction
@@ -311,7 +311,7 @@ func TestRun_UsesNewerHeader(t *testing.T) {
 			t.Errorf("with an old %s: the report has damage, want none: %+v", name, got.report.Journals)
 		}
 		must(t, db.Disk.RemoveAll(outDir))
-		db.Disk.Corrupt(name, func([]byte) []byte { return newer })
+		db.Disk.Corrupt(name, func([]byte) []byte { return original })
 	}
 }
 

@@ -15,12 +15,12 @@ import (
 
 // salvageBytes salvages an environment that consists of a data file, one header and one journal
 // with the given contents, and expects no error.
-func salvageBytes(t *testing.T, data, header, log []byte) salvageResult {
+func salvageBytes(t *testing.T, data, header, journalFile []byte) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	must(t, disk.MkdirAll(journalDir))
 	for name, b := range map[string][]byte{
-		salvagetest.DataFile: data, headerOne: header, journalDir + "/0000000000000000001.journal": log,
+		salvagetest.DataFile: data, headerOne: header, journalDir + "/0000000000000000001.journal": journalFile,
 	} {
 		must(t, vfs.WriteFileDurable(disk, name, b))
 	}
@@ -64,9 +64,9 @@ func FuzzRecord(f *testing.F) {
 	dataPage := make([]byte, page.SizeBytes)
 	page.Init(dataPage, 5, page.SectionData)
 	f.Add(journal.AppendFree(journal.AppendPage(nil, 5, xxh3.Hash(dataPage), nil, dataPage), 9, 3), uint16(1))
-	f.Fuzz(func(t *testing.T, payload []byte, copies uint16) {
+	f.Fuzz(func(t *testing.T, payload []byte, extraRecords uint16) {
 		var log []byte
-		for tx := range uint64(1 + copies%4) {
+		for tx := range uint64(1 + extraRecords%4) {
 			log, _, _ = journal.AppendRecord(log, journal.Header{Journal: 1, Tx: tx + 2, NextPage: 64}, payload, 1<<20, nil)
 		}
 		salvageBytes(t, nil, nil, log)

@@ -32,18 +32,18 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	dir := t.TempDir()
 	file, err := os.Create(dir + "/data")
 	must(t, err)
-	want := map[uint64]bool{}
+	wantHashes := map[uint64]bool{}
 	// at the offsets 80 KB, 2 GiB, 4 GiB and 8 GiB
 	for i, at := range []page.No{10, 1<<18 + 5, 1<<19 + 77, 1 << 20} {
 		text := hugeBody(200<<20, byte(i))
 		doc, err := jsondoc.Parse(text)
 		must(t, err)
-		want[xxh3.Hash(doc.Text()[:100<<20])] = true
+		wantHashes[xxh3.Hash(doc.Text()[:100<<20])] = true
 		_, err = file.WriteAt(hugeRun(at, i, doc), int64(at)*page.SizeBytes)
 		must(t, err)
 	}
-	other := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // not a document; only its length matters
-	_, err = file.WriteAt(sealRun(3<<18, other), 3<<18*page.SizeBytes)
+	largestRow := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // not a document; only its length matters
+	_, err = file.WriteAt(newOverflowRun(3<<18, largestRow), 3<<18*page.SizeBytes)
 	must(t, err)
 	must(t, file.Close())
 
@@ -55,7 +55,7 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
 	t.Logf("%.1f s, heap %d MB", report.ElapsedSeconds, mem.HeapSys>>20)
-	wantTexts(t, dir+"-out/"+salvage.DocumentsName, want)
+	wantTexts(t, dir+"-out/"+salvage.DocumentsName, wantHashes)
 }
 
 // hugeBody returns the JSON text of a document of about n bytes, whose content depends on seed.
@@ -77,13 +77,13 @@ func hugeBody(n int, seed byte) []byte {
 // IDs are "a", "b" and so on.
 func hugeRun(at page.No, i int, doc jsondoc.Doc) []byte {
 	id := string(rune('a' + i))
-	return sealRun(at, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(i+1), doc)...))
+	return newOverflowRun(at, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(i+1), doc)...))
 }
 
 // newOverflowRun returns an overflow run, the consecutive pages that hold one large value, with a
 // valid checksum. Its first page has the number at.
-func sealRun(at page.No, value []byte) []byte {
-	run := make([]byte, page.RunPages(len(value))*page.SizeBytes)
+func newOverflowRun(at page.No, value []byte) []byte {
+	run := make([]byte, page.RunLenForValue(len(value))*page.SizeBytes)
 	page.Init(run, at, page.Overflow)
 	page.SetTx(run, 1)
 	page.SetOverflowBytes(run, len(value))
@@ -94,7 +94,7 @@ func sealRun(at page.No, value []byte) []byte {
 
 // wantTexts checks that for each of wantHashes, the dump in the named file has a document whose
 // first 100 MB have that hash. It removes the hashes that it finds from the map.
-func wantTexts(t *testing.T, name string, want map[uint64]bool) {
+func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)
 	must(t, err)
@@ -105,10 +105,10 @@ func wantTexts(t *testing.T, name string, want map[uint64]bool) {
 	must(t, err)
 	for line := range bytes.SplitSeq(content, []byte("\n")) {
 		if len(line) > 100<<20 {
-			delete(want, xxh3.Hash(line[:100<<20]))
+			delete(wantHashes, xxh3.Hash(line[:100<<20]))
 		}
 	}
-	if len(want) > 0 {
-		t.Errorf("%d texts are missing or changed", len(want))
+	if len(wantHashes) > 0 {
+		t.Errorf("%d texts are missing or changed", len(wantHashes))
 	}
 }

@@ -47,12 +47,12 @@ func TestRun_DecryptsPages(t *testing.T) {
 // images.two, in which an encrypted environment keeps copies of pages to repair torn writes.
 // Without headers, the journal records supply the environment ID on which the keys depend.
 func TestRun_DecryptsJournalsAndImages(t *testing.T) {
-	images, applied := 0, 0
+	imageFiles, applied := 0, 0
 	for seed := range uint64(numRounds(t, 10, 4)) {
 		db := salvagetest.BuildTorn(t, encryptedShape(seed))
 		for _, name := range []string{"/images.one", "/images.two"} {
 			if b, err := vfs.ReadFile(db.Disk, salvagetest.Dir+name); err == nil && bytes.HasPrefix(b, []byte("rookimg1")) {
-				images++
+				imageFiles++
 			}
 		}
 		got := runSalvage(t, db.Disk, withKey(databaseKey))
@@ -69,8 +69,8 @@ func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 			t.Fatalf("seed %d", seed)
 		}
 	}
-	if images == 0 || applied == 0 {
-		t.Errorf("found %d files with page images, and %d journal records were applied, want both above 0, or the test tears nothing", images, applied)
+	if imageFiles == 0 || applied == 0 {
+		t.Errorf("found %d files with page images, and %d journal records were applied, want both above 0, or the test tears nothing", imageFiles, applied)
 	}
 }
 

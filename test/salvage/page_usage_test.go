@@ -65,7 +65,7 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{"t":"` + strings.Repeat("long ", 5000) + `"}`))
 	must(t, err)
-	run := sealRun(no, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(tx), doc)...))
+	run := newOverflowRun(no, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(tx), doc)...))
 	page.SetTx(run, tx)
 	if len(run) != 4*page.SizeBytes {
 		t.Fatalf("the run has %d bytes, want four pages", len(run))
@@ -85,14 +85,14 @@ func TestRun_PrefersNewerPageInsideOverflowRun(t *testing.T) {
 	}
 	runs := func(runs ...[]byte) [][]byte { return runs }
 	log := func(changes ...journalChange) []journalChange { return changes }
-	innerPage := func(tx uint64) []byte { return emptyPage(12, page.Leaf, tx, 0) }
+	pageInsideRun := func(tx uint64) []byte { return emptyPage(12, page.Leaf, tx, 0) }
 	runA := func() []byte { return longRun(t, 10, 5, "a") }
 	check("run alone", runs(runA()), nil, "a", "")
-	check("newer page in the journal", runs(runA()), log(newPageChange(innerPage(9))), "", "a")
-	check("older page in the journal", runs(runA()), log(newPageChange(innerPage(3))), "a", "")
+	check("newer page in the journal", runs(runA()), log(newPageChange(pageInsideRun(9))), "", "a")
+	check("older page in the journal", runs(runA()), log(newPageChange(pageInsideRun(3))), "a", "")
 	check("run in the journal", nil, log(newPageChange(runA())), "a", "")
-	check("run in the journal, older page in the file", runs(innerPage(3)), log(newPageChange(runA())), "a", "")
-	check("both in the journal", nil, log(newPageChange(runA()), newPageChange(innerPage(9))), "", "a")
+	check("run in the journal, older page in the file", runs(pageInsideRun(3)), log(newPageChange(runA())), "a", "")
+	check("both in the journal", nil, log(newPageChange(runA()), newPageChange(pageInsideRun(9))), "", "a")
 	check("the run is free again", nil, log(newPageChange(runA()), journalChange{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
 }
 
@@ -115,11 +115,11 @@ func (o salvageResult) wantOnly(t *testing.T, name, liveID, deletedID string) {
 // Transaction 5 writes a run of four pages. All four count as outdated if later transactions are
 // missing from the journal, or if a later change to the run has a wrong hash (1234).
 func TestRun_ListsOutdatedPages(t *testing.T) {
-	check := func(name string, outdated int, log ...journalChange) {
+	check := func(name string, wantOutdatedPages int, log ...journalChange) {
 		t.Helper()
 		got := salvagePages(t, nil, log...)
 		got.wantOnly(t, name, "a", "")
-		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
+		if got.report.Journals.Outdated != wantOutdatedPages || got.listsDamaged(10) != (wantOutdatedPages > 0) || got.report.Rows.Uncertain != 1 {
 			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the number of outdated pages that the case gives, page 10 listed if that is above 0, and 1 uncertain row", name, got.report.Journals.Outdated,
 				got.report.DamagedPages, got.report.Rows.Uncertain)
 		}

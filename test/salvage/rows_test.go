@@ -16,12 +16,12 @@ import (
 // Rows of unknown kinds, here 9 and 200, are counted, and never mistaken for documents. The size of
 // a row is the sum of its fields: the first row of kind 9 has 9 bytes.
 func TestRun_CountsUnknownKinds(t *testing.T) {
-	const attachments = 6
+	const attachmentKind = 6
 	long := bytes.Repeat([]byte("long"), 10_000)
 	disk := salvagetest.BuildRaw(t,
 		salvagetest.Row(t, "a", 1, `{}`),
 		row.Append(nil, 9, []byte("revision"), []byte("x")), row.Append(nil, 9, long), row.Append(nil, 200),
-		row.Append(nil, attachments, []byte("a\x00"), nil),
+		row.Append(nil, attachmentKind, []byte("a\x00"), nil),
 		[]byte("no row at all"), nil,
 	)
 	got := runSalvage(t, disk)
@@ -56,17 +56,17 @@ func TestRun_SeparatesDeletedRows(t *testing.T) {
 
 // A malformed row with a valid checksum is reported with its ID, and is not written.
 func TestRun_RejectsMalformedRows(t *testing.T) {
-	wantRejected := func(want string, change func(fields [][]byte) [][]byte) {
+	wantRejected := func(wantReason string, change func(fields [][]byte) [][]byte) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
 		must(t, err)
 		fields := change(salvagetest.Fields("Some/1", 7, doc))
 		got := runSalvage(t, salvagetest.BuildRaw(t, row.Append(nil, docrow.DocumentKind, fields...)))
 		if len(got.documents)+len(got.deleted) > 0 || !got.report.HasDamage() || len(got.report.DamagedValues) != 1 {
-			t.Fatalf("%s: documents = %v, possibly deleted = %v, damaged values = %+v; want only one damaged value", want, got.documents, got.deleted, got.report.DamagedValues)
+			t.Fatalf("%s: documents = %v, possibly deleted = %v, damaged values = %+v; want only one damaged value", wantReason, got.documents, got.deleted, got.report.DamagedValues)
 		}
-		if d := got.report.DamagedValues[0]; !strings.Contains(d.Reason, want) {
-			t.Errorf("got %+v, want a reason with %q", d, want)
+		if d := got.report.DamagedValues[0]; !strings.Contains(d.Reason, wantReason) {
+			t.Errorf("got %+v, want a reason with %q", d, wantReason)
 		}
 	}
 	setField := func(i int, b []byte) func([][]byte) [][]byte {

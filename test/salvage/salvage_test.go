@@ -130,7 +130,7 @@ func (o salvageResult) wantIntactRecovered(t testing.TB, db *salvagetest.Databas
 		}
 		intact++
 		if got != live.JSON {
-			t.Errorf("%q, whose pages %d to %d (slot in %d) are intact: got %.100q, want %.100q", id, live.First, live.Last, live.Slot, got, live.JSON)
+			t.Errorf("%q, whose pages %d to %d (slot in %d) are intact: got %.100q, want %.100q", id, live.First, live.Last, live.SlotPage, got, live.JSON)
 		}
 	}
 	return intact
@@ -158,15 +158,15 @@ func (o salvageResult) wantDeletedAbsent(t testing.TB, db *salvagetest.Database,
 
 // numRounds returns how many databases a test should corrupt: shortRounds with "go test -short",
 // and otherwise normalRounds. ROOKERY_SALVAGE_FILES overrides both.
-func numRounds(t testing.TB, full, short int) int {
+func numRounds(t testing.TB, normalRounds, shortRounds int) int {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_SALVAGE_FILES")); err == nil {
 		return n
 	}
 	if testing.Short() {
-		return short
+		return shortRounds
 	}
-	return full
+	return normalRounds
 }
 
 // An intact database is recovered completely, and no damage is reported.

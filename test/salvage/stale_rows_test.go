@@ -46,7 +46,7 @@ func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 // split into groups by name, and this group covers the names from firstName onward. names lists the
 // counters, separated by spaces, and values has their values in the same order. A negative value
 // marks a deleted counter.
-func counterGroupRow(first string, etag int64, names string, values ...int64) []byte {
+func counterGroupRow(firstName string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {
 		part := countrow.Part{Copy: "A-x", First: 1, Last: 2, Sum: values[i]}
@@ -55,7 +55,7 @@ func counterGroupRow(first string, etag int64, names string, values ...int64) []
 		}
 		g.Entries = g.AppendEntry(g.Entries, name, countrow.Parts{part})
 	}
-	return row.Append(nil, countrow.Kind, []byte("d\x00"), []byte(first), bigEndian(etag), []byte("A:1"), countrow.AppendGroup(nil, &g))
+	return row.Append(nil, countrow.Kind, []byte("d\x00"), []byte(firstName), bigEndian(etag), []byte("A:1"), countrow.AppendGroup(nil, &g))
 }
 
 // segmentRow returns a segment row of a series of d, with the same value at each of the times.

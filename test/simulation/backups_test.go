@@ -12,8 +12,8 @@ import (
 // propose nothing. It is separate from the list named proposals, because in a single list each
 // command would come up in too few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
-	scheduleBackup,
-	scheduleServerWideBackup,
+	nextBackupCommand,
+	nextServerWideBackupCommand,
 	// No node runs this restore, as if its node had crashed. The node named in the command
 	// therefore treats the restore as interrupted, and deletes the database.
 	func(c *client, _ string) state.Command {
@@ -46,7 +46,7 @@ var yearlyBackup = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSet
 // nextBackupCommand returns a command that creates a backup task if the checked database has none.
 // Otherwise the command deletes the task or renames it. A created or renamed task is sometimes
 // paused.
-func scheduleBackup(c *client, _ string) state.Command {
+func nextBackupCommand(c *client, _ string) state.Command {
 	d, ok := c.proc.Cluster().State().Database(dbName)
 	if !ok {
 		return nil
@@ -66,7 +66,7 @@ func scheduleBackup(c *client, _ string) state.Command {
 
 // nextServerWideBackupCommand returns a command that creates a server-wide backup if there is none.
 // Otherwise it returns a command that deletes the backup, or sometimes nil.
-func scheduleServerWideBackup(c *client, _ string) state.Command {
+func nextServerWideBackupCommand(c *client, _ string) state.Command {
 	if all := c.proc.Cluster().State().ServerWideBackups; len(all) > 0 {
 		if c.rand.IntN(3) == 0 {
 			return nil

@@ -58,7 +58,7 @@ func (sim *simulation) checkData(size int) *process {
 			if err != nil {
 				return err
 			}
-			sim.log.coverage[kindName(c.Kind)]++
+			sim.log.coverage[kindCoverageName(c.Kind)]++
 		}
 		for err := range db.Store().Check(tx) {
 			sim.t.Errorf("the storage of %s: %v", proc.node.address, err)
@@ -73,7 +73,7 @@ func (sim *simulation) checkData(size int) *process {
 
 // kindCoverageName returns the name under which logChecker.coverage counts a kind of replicated
 // item.
-func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
+func kindCoverageName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
 // describeDivergence describes how the replicas differ, or returns "" if they have converged: each
 // knows a leader, and all have the same cluster state and the same documents. If a node can no
@@ -171,7 +171,7 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			if d.Flags&docstore.FromIndex != 0 {
 				continue // each replica's totalsIndex writes its own output documents; see describeTotalsMismatch
 			}
-			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
+			currentVersion := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
 			if strings.HasSuffix(d.ID, "/"+retentionTrigger) {
 				series = "" // a series that retention empties is removed only on the node that runs the job
@@ -190,10 +190,10 @@ func (sim *simulation) dumpReplica(proc *process) string {
 				if err != nil {
 					return err
 				}
-				current = "in conflict" // d is whichever version reached this node first
+				currentVersion = "in conflict" // d is whichever version reached this node first
 				versions = append(versions, fmt.Sprintln("  version", v.ChangeVector, v.Deleted, string(v.Data.Text())))
 			}
-			fmt.Fprintln(&b, d.ID, current)
+			fmt.Fprintln(&b, d.ID, currentVersion)
 			slices.Sort(versions)
 			b.WriteString(strings.Join(versions, ""))
 			for c, err := range store.Counters(tx, d.ID) {

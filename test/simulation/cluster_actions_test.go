@@ -12,13 +12,13 @@ import (
 
 // clusterActions lists the client actions that go through the Raft log.
 var clusterActions = []action{
-	{"read value registers", 8, readValues},
-	{"read document registers", 4, readRegisters},
-	{"swap document registers", 12, swapRegisters},
-	{"write value register", 12, writeValue},
+	{"read value registers", 8, readValueRegisters},
+	{"read document registers", 4, readDocumentRegisters},
+	{"swap document registers", 12, swapDocumentRegisters},
+	{"write value register", 12, writeValueRegister},
 	{"next identity", 8, nextIdentity},
 	{"maintain", 4, maintain},
-	{"transaction", 3, transact},
+	{"transaction", 3, putInClusterTransaction},
 	{"administer", 24, administer},
 	{"control the observer", 6, controlObserver},
 	{"change members", 8, changeMembers},
@@ -42,7 +42,7 @@ func nextIdentity(c *client) error {
 
 // putInClusterTransaction writes a new document with a cluster-wide transaction, and records it in
 // the model.
-func transact(c *client) error {
+func putInClusterTransaction(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
 	item := c.sim.model.beginWrite("document "+id, fmt.Sprint(c.number))
 	_, _, err := c.proc.ClusterTx().Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{

@@ -55,7 +55,7 @@ type simulation struct {
 	etlDestination loadtest.Store // the destination of ETL tasks
 
 	defaultObserver bool // keep the observer's default timeouts, so that it demotes and replaces nothing
-	orders          int  // the number of writes that writeOrders has made
+	orderWrites     int  // the number of writes that writeOrders has made
 
 	skews         []time.Duration // the initial clock skew of each node; nil means none
 	stage         string          // the running stage; empty during the random faults
@@ -67,11 +67,11 @@ type simulation struct {
 type invariant string
 
 const (
-	lostUpdate       invariant = "lost update"
-	repeatedID       invariant = "repeated HiLo ID"
-	brokenGuard      invariant = "broken atomic guard"
-	splitTransaction invariant = "partial transaction"
-	unappliedSave    invariant = "acknowledged save not applied"
+	lostUpdate         invariant = "lost update"
+	repeatedID         invariant = "repeated HiLo ID"
+	brokenGuard        invariant = "broken atomic guard"
+	partialTransaction invariant = "partial transaction"
+	unappliedSave      invariant = "acknowledged save not applied"
 )
 
 // reportViolation fails the seed, and marks the place in the trace.
@@ -126,8 +126,8 @@ type node struct {
 	lifecycleLock chan struct{}
 	crash         *scheduledCrash // the power cut that is scheduled for the current process, or nil
 
-	rollbacks int           // how often its files were rolled back
-	skewMax   time.Duration // the highest skew with which it has started
+	rollbacks   int           // how often its files were rolled back
+	highestSkew time.Duration // the highest skew with which it has started
 
 	mu      sync.Mutex // guards the fields below
 	running *process   // nil while the node is down
@@ -190,8 +190,8 @@ func (n *node) start() {
 		n.disk, n.crash = n.disk.AfterCrash(memfs.SyncedOnly, n.crash.seed), nil
 	}
 	n.starts++
-	if n.starts == 1 || n.skew > n.skewMax {
-		n.skewMax = n.skew
+	if n.starts == 1 || n.skew > n.highestSkew {
+		n.highestSkew = n.skew
 	}
 	proc := &process{node: n, port: sim.network.Join(n.address), disk: errorfs.New(n.disk), closed: make(chan struct{})}
 	sim.tracef("%s starts", n.address)
@@ -212,7 +212,7 @@ func (n *node) start() {
 		close(proc.closed)
 		if storage.IsDiskFull(err) {
 			sim.tracef("%s does not start on a full disk", n.address)
-			pause(time.Second)
+			sleep(time.Second)
 			n.start()
 			return
 		}
@@ -330,12 +330,12 @@ func (sim *simulation) waitUntil(description string, limit time.Duration, descri
 		if time.Now().After(end) {
 			sim.t.Fatalf("%stimed out after %v waiting until %s: %s", sim.stagePrefix(), limit, description, problem)
 		}
-		pause(100 * time.Millisecond)
+		sleep(100 * time.Millisecond)
 	}
 }
 
 // sleep blocks the goroutine for a duration of virtual time.
-func pause(duration time.Duration) { time.Sleep(duration) } //nolint:forbidigo // virtual time
+func sleep(duration time.Duration) { time.Sleep(duration) } //nolint:forbidigo // virtual time
 
 // close stops all nodes, and waits for their goroutines.
 func (sim *simulation) close() {

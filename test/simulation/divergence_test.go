@@ -30,11 +30,11 @@ const reconnectTime = 7 * time.Second
 
 // divergenceEvents returns the events that every plan has: one of divergenceActions for every three
 // seconds of the plan, and divergenceFault twice. Their numbers start at firstNumber.
-func divergenceEvents(seed uint64, p plan, first int) (events []event) {
+func divergenceEvents(seed uint64, p plan, firstNumber int) (events []event) {
 	r := rand.New(rand.NewPCG(seed, 10))
 	add := func(e event, latest time.Duration) {
 		e.at = time.Duration(r.Int64N(int64(latest)))
-		e.number = first + len(events)
+		e.number = firstNumber + len(events)
 		e.node = r.IntN(p.size)
 		events = append(events, e)
 	}
@@ -68,20 +68,20 @@ func diverge(f *faultRun) {
 		})
 	}
 	useRange := func(c *client) { _, _ = c.takeRange(prefix, rangeSize) }
-	var unreturned hiLoRange
+	var barelyUsedRange hiLoRange
 
 	updateAll(true)
-	pause(replicationTime)
+	sleep(replicationTime)
 	f.sim.network.CutLink(f.node.address, "")
 	updateAll(false)
 	f.runClient(f.node, useRange)
-	f.runClient(other, func(c *client) { unreturned, _ = c.takeRange(prefix, 1) })
-	pause(time.Second + f.randomDuration(time.Second))
+	f.runClient(other, func(c *client) { barelyUsedRange, _ = c.takeRange(prefix, 1) })
+	sleep(time.Second + f.randomDuration(time.Second))
 	f.sim.network.Heal(f.node.address)
 
 	f.runClient(f.node, awaitReplicas)
-	if unreturned.high > 0 {
-		f.runClient(other, func(c *client) { _ = c.returnRange(unreturned) })
+	if barelyUsedRange.high > 0 {
+		f.runClient(other, func(c *client) { _ = c.returnRange(barelyUsedRange) })
 	}
 	f.runClient(other, awaitReplicas)
 	f.runClient(f.node, useRange)
@@ -92,7 +92,7 @@ func diverge(f *faultRun) {
 func awaitReplicas(c *client) {
 	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
 	defer cancel()
-	if others, err := c.proc.Membership().OtherMembers(ctx, dbName); err == nil {
+	if others, err := c.proc.Membership().CountOtherMembers(ctx, dbName); err == nil {
 		// other faults may prevent replication, so the error is ignored
 		_, _ = c.proc.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others)
 	}

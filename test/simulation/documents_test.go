@@ -26,10 +26,10 @@ var sharedPrefixes = []string{"counts/", "series/", "files/", "torn/"}
 // documentActions lists the client actions on documents. Together they produce every kind of item
 // that replicas send each other.
 var documentActions = []action{
-	{"put", 30, putOnce},
+	{"put", 30, putWriteOnceDocument},
 	{"overwrite", 15, overwrite},
 	{"merge by script", 8, overwriteMerged},
-	{"delete", 12, deleteOnce},
+	{"delete", 12, deleteWriteOnceDocument},
 	{"increment", 15, increment},
 	{"retry", 4, retryIncrement},
 	{"append", 10, appendEntry},
@@ -72,7 +72,7 @@ func (c *client) hasDocument(id string) (ok bool) {
 
 // putWriteOnceDocument writes a new document, which is never overwritten, and records it in the
 // model.
-func putOnce(c *client) error {
+func putWriteOnceDocument(c *client) error {
 	id := fmt.Sprint("once/", c.number)
 	value := fmt.Sprint(c.number, strings.Repeat(".", c.rand.IntN(3)*c.rand.IntN(3000)))
 	item := c.sim.model.beginWrite("document "+id, value)
@@ -83,7 +83,7 @@ func putOnce(c *client) error {
 
 // deleteWriteOnceDocument deletes a document that putWriteOnceDocument wrote, if the client's node
 // has it.
-func deleteOnce(c *client) error {
+func deleteWriteOnceDocument(c *client) error {
 	key, item := c.sim.model.pickForDeletion(c.rand, "document once/")
 	id := strings.TrimPrefix(key, "document ")
 	if item == nil || !c.hasDocument(id) {

@@ -54,13 +54,13 @@ func TestETLFailoverSeed(t *testing.T) {
 		sim.defaultObserver = true
 		sim.formCluster(3)
 		sim.createETLTask()
-		pause(joinGracePeriod)
+		sleep(joinGracePeriod)
 		sim.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+sim.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(sim.seed, 4)))
 		for range 10 {
 			sim.failETLOwner()
 		}
 		sim.waitUntil("all replicas have converged", convergeTimeout, func() string { return sim.describeDivergence(3) })
-		sim.checkExport(sim.nodes[0].current())
+		sim.checkETLDestination(sim.nodes[0].current())
 		seen := map[string]bool{}
 		for _, d := range sim.etlDestination.Record().Deliveries {
 			if version := d.ID + " " + d.ChangeVector; seen[version] {
@@ -108,7 +108,7 @@ func (sim *simulation) failETLOwner() {
 	defer sim.clients.Wait()
 	defer stop()
 	sim.clients.Go(func() { sim.writeOrders(writeCtx) })
-	pause(time.Duration(300_000+sim.rand.IntN(700_000)) * time.Microsecond)
+	sleep(time.Duration(300_000+sim.rand.IntN(700_000)) * time.Microsecond)
 	var owner *node
 	var term uint64
 	sim.waitUntil("a node holds the task", convergeTimeout, func() string {
@@ -137,14 +137,14 @@ func (sim *simulation) failETLOwner() {
 	} else {
 		owner.start()
 	}
-	pause(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
+	sleep(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
 	stop()
 	sim.waitUntil("the node is back", regroupTimeout, sim.describeUnhealthy)
 }
 
 // checkETLDestination ends the destination's faults. It then checks that the destination gets the
 // final state of each order, and keeps no deleted order.
-func (sim *simulation) checkExport(proc *process) {
+func (sim *simulation) checkETLDestination(proc *process) {
 	sim.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
 		sim.waitUntil("the task is paused or resumed", convergeTimeout, func() string {
@@ -153,18 +153,18 @@ func (sim *simulation) checkExport(proc *process) {
 			}
 			return ""
 		})
-		pause(100 * time.Millisecond)
+		sleep(100 * time.Millisecond)
 	}
-	sim.waitUntil("the destination has all orders", convergeTimeout, func() string { return sim.exportMismatch(proc) })
-	pause(loadtest.LateBy) // calls that the fault loadtest.Late has delayed must change nothing when they complete
-	if problem, violations := sim.exportMismatch(proc), sim.etlDestination.Record().Violations; problem != "" || len(violations) > 0 {
+	sim.waitUntil("the destination has all orders", convergeTimeout, func() string { return sim.describeETLMismatch(proc) })
+	sleep(loadtest.LateBy) // calls that the fault loadtest.Late has delayed must change nothing when they complete
+	if problem, violations := sim.describeETLMismatch(proc), sim.etlDestination.Record().Violations; problem != "" || len(violations) > 0 {
 		sim.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, violations)
 	}
 }
 
 // describeETLMismatch describes how the orders in the destination differ from the orders in proc's
 // replica, or returns "".
-func (sim *simulation) exportMismatch(proc *process) string {
+func (sim *simulation) describeETLMismatch(proc *process) string {
 	db, latest := proc.db(sim.t.Context()), sim.etlDestination.Record().Latest("all")
 	if db == nil {
 		return proc.node.address + " has not opened the database"

@@ -47,31 +47,31 @@ func TestFailoverSeed(t *testing.T) {
 		sim.defaultObserver = true
 		sim.formCluster(3)
 		sim.createSubscription("from Orders")
-		pause(joinGracePeriod)
+		sleep(joinGracePeriod)
 		sim.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+sim.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(sim.seed, 4)))
 		c := sim.consume(checkedSubscription, 1+2*int(sim.seed%2), 25*time.Millisecond, true)
 		defer c.stop()
 		for range failoversPerSeed {
-			sim.t.Logf("gap: %v", sim.failOver(c))
+			sim.t.Logf("gap: %v", sim.failSubscriptionOwner(c))
 		}
 		sim.waitUntil("all replicas have converged", convergeTimeout, func() string { return sim.describeDivergence(3) })
 		sim.waitUntil("the workers have all documents", convergeTimeout, func() string { return c.describeMissed(sim.nodes[0].current(), "Orders") })
 		c.stop()
-		sim.t.Logf("delivered: %d %d", c.items, c.repeats)
+		sim.t.Logf("delivered: %d %d", c.deliveries, c.repeats)
 	})
 }
 
 // writeOrders puts, overwrites and deletes documents on all nodes.
 func (sim *simulation) writeOrders(ctx context.Context) {
-	r := rand.New(rand.NewPCG(sim.seed, uint64(sim.orders)<<8|8))
-	for ; ctx.Err() == nil; sim.orders++ {
-		pause(time.Duration(r.IntN(60)) * time.Millisecond)
+	r := rand.New(rand.NewPCG(sim.seed, uint64(sim.orderWrites)<<8|8))
+	for ; ctx.Err() == nil; sim.orderWrites++ {
+		sleep(time.Duration(r.IntN(60)) * time.Millisecond)
 		c := &client{sim: sim, proc: sim.nodes[r.IntN(len(sim.nodes))].current(), ctx: ctx}
 		if c.db = c.proc.db(ctx); c.db == nil {
 			continue
 		}
-		id := fmt.Sprint("orders/", 20+sim.orders-r.IntN(2)*r.IntN(20))
-		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, sim.orders)}}
+		id := fmt.Sprint("orders/", 20+sim.orderWrites-r.IntN(2)*r.IntN(20))
+		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, sim.orderWrites)}}
 		if r.IntN(10) == 0 {
 			cmd = &database.Delete{ID: id}
 		}
@@ -97,14 +97,14 @@ func (c *consumer) awaitBatch() *process {
 // failSubscriptionOwner cuts the power or the network of the subscription's owner at a random time,
 // while clients write orders. It returns the gap: the time until another node has sent a batch.
 // Before it returns, it restarts or reconnects the node, and waits until the cluster is healthy.
-func (sim *simulation) failOver(c *consumer) time.Duration {
+func (sim *simulation) failSubscriptionOwner(c *consumer) time.Duration {
 	writeCtx, stop := context.WithCancel(sim.t.Context())
 	defer sim.clients.Wait()
 	defer stop()
 	sim.clients.Go(func() { sim.writeOrders(writeCtx) })
-	pause(time.Duration(sim.rand.IntN(300)) * time.Millisecond)
+	sleep(time.Duration(sim.rand.IntN(300)) * time.Millisecond)
 	owner := c.awaitBatch()
-	pause(time.Duration(sim.rand.IntN(30_000)) * time.Microsecond)
+	sleep(time.Duration(sim.rand.IntN(30_000)) * time.Microsecond)
 	n, partitioned, lostAt, term := owner.node, sim.rand.IntN(3) == 0, time.Now(), owner.Cluster().Leadership().Term
 	sim.tracef("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
 	if partitioned {
@@ -126,7 +126,7 @@ func (sim *simulation) failOver(c *consumer) time.Duration {
 		n.start()
 	}
 	// the subscription may move back meanwhile
-	pause(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond)
+	sleep(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond)
 	stop()
 	sim.waitUntil("the node is back", regroupTimeout, sim.describeUnhealthy)
 	return gap
@@ -149,7 +149,7 @@ func (sim *simulation) describeUnhealthy() string {
 		ctx, cancel := context.WithTimeout(sim.t.Context(), regroupTimeout)
 		defer cancel()
 		c := &client{sim: sim, proc: n.current(), ctx: ctx, db: n.current().db(ctx)}
-		err := c.runCommand(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.parseDoc(`{"v":%d}`, sim.orders)}})
+		err := c.runCommand(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.parseDoc(`{"v":%d}`, sim.orderWrites)}})
 		if err == nil {
 			_, err = c.proc.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, len(sim.nodes)-1)
 		}
@@ -207,9 +207,9 @@ func TestFailovers(t *testing.T) {
 		percentile := func(share float64) time.Duration {
 			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
 		}
-		inTime, _ := slices.BinarySearch(gaps, gapMax+1)
+		numInTime, _ := slices.BinarySearch(gaps, gapMax+1)
 		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v",
-			len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-inTime, gapMax)
+			len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-numInTime, gapMax)
 		t.Logf("%d documents delivered, %d of them again as they were not confirmed", items, repeats)
 	}
 }
@@ -219,5 +219,5 @@ func TestFailovers(t *testing.T) {
 func extractErrors(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")
-	return tail(text)
+	return excerptOutput(text)
 }

@@ -28,7 +28,7 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	if c.db == nil {
 		return hiLoRange{}, errSkipped
 	}
-	tag, err := c.proc.HiLoTag(c.ctx, dbName)
+	idSuffix, err := c.proc.HiLoTag(c.ctx, dbName)
 	if err != nil {
 		return hiLoRange{}, err
 	}
@@ -40,7 +40,7 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	c.sim.tracef("%s: range %d to %d of %s, used up to %d", c.proc.node.address, cmd.Out.Low, r.high, prefix, r.last)
 	var repeated []string
 	for number := cmd.Out.Low; number <= r.last; number++ {
-		if id := fmt.Sprintf("%s/%d-%s", prefix, number, tag); !c.sim.model.useID(id) {
+		if id := fmt.Sprintf("%s/%d-%s", prefix, number, idSuffix); !c.sim.model.useID(id) {
 			repeated = append(repeated, id)
 		}
 	}
@@ -74,7 +74,7 @@ func useHiLo(c *client) error {
 	if err != nil || c.rand.IntN(4) == 0 {
 		return err
 	}
-	pause(time.Duration(c.rand.IntN(3000)) * time.Millisecond)
+	sleep(time.Duration(c.rand.IntN(3000)) * time.Millisecond)
 	if c.rand.IntN(3) == 0 {
 		c.switchNode()
 		c.db = c.proc.db(c.ctx)

@@ -55,10 +55,10 @@ func (s session) load(id string) (version int, vector string) {
 // commit runs a transaction, and reports whether it was acknowledged. It returns false for a
 // concurrency conflict. loadedVectors has the change vector that the client loaded for each
 // document in cmd, or "" for a new document.
-func (s session) commit(cmd values.Transaction, seen ...string) bool {
+func (s session) commit(cmd values.Transaction, loadedVectors ...string) bool {
 	cmd.Name = s.database
-	_, _, err := s.proc.ClusterTx().Transact(s.sim.t.Context(), "", cmd, seen)
-	s.sim.tracef("%s: transaction on %s of %s, seen %q: %v", s.proc.node.address, cmd.Documents[0].ID, s.database, seen, err)
+	_, _, err := s.proc.ClusterTx().Transact(s.sim.t.Context(), "", cmd, loadedVectors)
+	s.sim.tracef("%s: transaction on %s of %s, seen %q: %v", s.proc.node.address, cmd.Documents[0].ID, s.database, loadedVectors, err)
 	if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 		return false
 	}
@@ -73,8 +73,8 @@ func ledgerWrite(id string, version int) values.DocumentWrite {
 // save writes a document over the version with the change vector loadedVector, or creates it if
 // loadedVector is empty. It reports whether that was acknowledged, and if so checks that it was
 // applied.
-func (s session) save(id string, version int, seen string) bool {
-	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, seen) {
+func (s session) save(id string, version int, loadedVector string) bool {
+	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, loadedVector) {
 		return false
 	}
 	if got, _ := s.load(id); got != version {
@@ -86,12 +86,12 @@ func (s session) save(id string, version int, seen string) bool {
 // appendToLedger commits the next transaction of the ledger.
 func (s session) appendToLedger() {
 	n := s.sim.model.ledgerLength + 1
-	_, seen := s.load(ledgerHead)
+	_, loadedVector := s.load(ledgerHead)
 	cmd := values.Transaction{
 		Documents: []values.DocumentWrite{ledgerWrite(ledgerHead, n), ledgerWrite(ledgerEntry(n), n)},
 		Exchanges: []values.ExchangeWrite{{Key: ledgerEntry(n), Value: fmt.Appendf(nil, `{"Object":%d}`, n)}},
 	}
-	if !s.commit(cmd, seen, "") {
+	if !s.commit(cmd, loadedVector, "") {
 		s.sim.t.Fatalf("transaction %d of the ledger conflicts, although there is no other writer", n)
 	}
 	s.sim.model.ledgerLength = n
@@ -99,14 +99,14 @@ func (s session) appendToLedger() {
 
 // entryParts reports whether the database has the document and the compare-exchange value that the
 // ledger's transaction n creates.
-func (s session) entryParts(n int) (document, value bool) {
+func (s session) entryParts(n int) (hasDocument, hasValue bool) {
 	version, _ := s.load(ledgerEntry(n))
 	err := s.proc.ClusterTx().ReadValues(s.sim.t.Context(), s.database, func(v *values.View) (err error) {
-		_, value, err = v.Get(ledgerEntry(n))
+		_, hasValue, err = v.Get(ledgerEntry(n))
 		return err
 	})
 	s.sim.must("read a compare-exchange value", err)
-	return version == n, value
+	return version == n, hasValue
 }
 
 // checkAtomic checks that the database has all parts of the first n transactions of the ledger and
@@ -114,11 +114,11 @@ func (s session) entryParts(n int) (document, value bool) {
 func (s session) checkAtomic(minLength int) {
 	head, _ := s.load(ledgerHead)
 	if head < minLength {
-		s.sim.reportViolation(splitTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, minLength)
+		s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, minLength)
 	}
 	for n := 1; n <= s.sim.model.ledgerLength; n++ {
 		if document, value := s.entryParts(n); document != (n <= head) || value != (n <= head) {
-			s.sim.reportViolation(splitTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
+			s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
 				s.database, head, n, document, value)
 		}
 	}
@@ -181,20 +181,20 @@ func (sim *simulation) restoreLedger(size int) {
 	ref := taskconfig.Ref{ID: created.ID}
 	sim.awaitBackup(proc, ref, time.Time{})
 
-	var point time.Time
+	var restorePoint time.Time
 	var minLength int
 	for i, chosen := 0, sim.rand.IntN(3); i < 4; i++ {
 		session{sim, proc, dbName}.appendToLedger()
-		pause(time.Duration(1+sim.rand.IntN(200)) * time.Millisecond)
+		sleep(time.Duration(1+sim.rand.IntN(200)) * time.Millisecond)
 		if i == chosen {
-			point, minLength = time.Now().Add(proc.node.skew), sim.model.ledgerLength
-			pause(time.Millisecond)
+			restorePoint, minLength = time.Now().Add(proc.node.skew), sim.model.ledgerLength
+			sleep(time.Millisecond)
 		}
 	}
-	sim.awaitBackup(proc, ref, point)
+	sim.awaitBackup(proc, ref, restorePoint)
 
 	const name = "copy"
-	source := restore.Source{BackupLocation: "/continuous", PointInTime: point.UTC().Format(time.RFC3339Nano)}
+	source := restore.Source{BackupLocation: "/continuous", PointInTime: restorePoint.UTC().Format(time.RFC3339Nano)}
 	id, err := proc.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
 	sim.must("start the restore", err)
 	sim.waitUntil("the restore ends", convergeTimeout, func() string {
@@ -218,18 +218,18 @@ func (sim *simulation) restoreLedger(size int) {
 }
 
 // awaitBackup waits until a task has a full backup, and can restore to a time after restorePoint.
-func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, point time.Time) {
+func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, restorePoint time.Time) {
 	sim.waitUntil("the backup is in its target", 2*convergeTimeout, func() string {
 		backups, err := proc.Backups().Status(sim.t.Context(), dbName)
 		sim.must("list the backups", err)
 		task, err := backups.Find(ref)
 		sim.must("find the backup task", err)
 		for _, target := range task.Status.Targets {
-			if target.LastFull != nil && target.UnprotectedFor == 0 && target.RestorableUntil.After(point) {
+			if target.LastFull != nil && target.UnprotectedFor == 0 && target.RestorableUntil.After(restorePoint) {
 				return ""
 			}
 		}
-		return fmt.Sprintf("the task is %s with %+v", task.Task.State, task.Status)
+		return fmt.Sprintf("the task is %s with %+v", task.JobStatus.State, task.Status)
 	})
 }
 
@@ -240,18 +240,18 @@ func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, point time
 // commits more transactions. The survivor's log then lacks the last transactions, although their
 // documents may reach the node by replication. A node that can no longer follow the log after the
 // rollback stage is always chosen, and needs no cut.
-func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
+func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, loggedLength int) {
 	survivor = sim.failedLogNode
 	if survivor == nil {
 		survivor = replicas[sim.rand.IntN(len(replicas))]
 		session{sim, survivor.current(), dbName}.appendToLedger()
 	}
-	logged = sim.model.ledgerLength
+	loggedLength = sim.model.ledgerLength
 	leader := slices.IndexFunc(replicas, func(n *node) bool {
 		return n.current().Cluster().Leadership().Leader == n.current().NodeTag()
 	})
 	if leader < 0 || len(replicas) < 3 {
-		return survivor, logged
+		return survivor, loggedLength
 	}
 	if survivor == replicas[leader] {
 		survivor = replicas[(leader+1)%len(replicas)]
@@ -264,8 +264,8 @@ func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged 
 	for range 4 + sim.rand.IntN(4) {
 		session{sim, replicas[leader].current(), dbName}.appendToLedger()
 	}
-	pause(time.Duration(sim.rand.IntN(2000)) * time.Millisecond)
-	return survivor, logged
+	sleep(time.Duration(sim.rand.IntN(2000)) * time.Millisecond)
+	return survivor, loggedLength
 }
 
 // recoverCluster is the recovery stage. It destroys all nodes but one, and recovers the cluster
@@ -276,7 +276,7 @@ func (sim *simulation) recoverCluster(size int) {
 	if len(replicas[0].current().Cluster().State().Nodes) < 2 {
 		return
 	}
-	survivor, logged := sim.chooseSurvivor(replicas)
+	survivor, loggedLength := sim.chooseSurvivor(replicas)
 	for _, n := range sim.nodes {
 		n.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
 	}
@@ -295,9 +295,9 @@ func (sim *simulation) recoverCluster(size int) {
 	survivor.start()
 
 	s := session{sim, survivor.current(), dbName}
-	for n := 1; n <= logged; n++ {
+	for n := 1; n <= loggedLength; n++ {
 		if document, value := s.entryParts(n); !document || !value {
-			sim.reportViolation(splitTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
+			sim.reportViolation(partialTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
 		}
 	}
 	s.checkGuards(ledgerHead)

@@ -10,13 +10,13 @@ import (
 // rejoins. A drain moves replicas only in seeds in which the spare node is never removed.
 func maintain(c *client) (err error) {
 	nodes, spareStays := c.proc.Cluster().State().Nodes, c.sim.seed%2 == 0
-	tag, spare := nodes[c.rand.IntN(len(nodes))].Tag, tagsByAddress(c.proc)[c.sim.nodes[len(c.sim.nodes)-1].address]
+	tag, spareTag := nodes[c.rand.IntN(len(nodes))].Tag, tagsByAddress(c.proc)[c.sim.nodes[len(c.sim.nodes)-1].address]
 	switch choice := c.rand.IntN(4); {
 	case len(nodes) == 1:
 		return errSkipped
-	case choice == 0 && spare != "" && !spareStays:
-		c.traceDetail = " reserve " + spare
-		_, err = c.proc.Propose(c.ctx, "", state.ReserveTag{Tag: spare})
+	case choice == 0 && spareTag != "" && !spareStays:
+		c.traceDetail = " reserve " + spareTag
+		_, err = c.proc.Propose(c.ctx, "", state.ReserveTag{Tag: spareTag})
 	case choice == 1:
 		moveReplicas := spareStays && c.rand.IntN(2) == 0
 		c.traceDetail = fmt.Sprint(" drain ", tag, " ", moveReplicas)

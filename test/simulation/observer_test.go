@@ -101,17 +101,17 @@ func (sim *simulation) checkGroups() {
 	})
 	for _, d := range proc.Cluster().State().Decisions() {
 		sim.tracef("entry %d: %s", d.Index, d.Text())
-		sim.log.coverage[decisionName(d.Action)]++
+		sim.log.coverage[decisionCoverageName(d.Action)]++
 	}
 }
 
 // decisionCoverageName returns the name under which logChecker.coverage counts a kind of decision.
-func decisionName(a state.Action) string { return "the decision " + string(a) }
+func decisionCoverageName(a state.Action) string { return "the decision " + string(a) }
 
 // wantedDecisions returns the names of all actions that the observer can take on a group.
 func wantedDecisions() (list []string) {
 	for _, a := range []state.Action{state.ActionRotate, state.ActionRehab, state.ActionReplace, state.ActionPromote, state.ActionRemove} {
-		list = append(list, decisionName(a))
+		list = append(list, decisionCoverageName(a))
 	}
 	return list
 }

@@ -39,10 +39,10 @@ func nextOngoingCommand(c *client) state.Command {
 	if !ok {
 		return nil
 	}
-	users, mayDelete := d.TasksUsingConnection(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
+	existingTaskNames, mayDelete := d.TasksUsingConnection(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
 	t := state.OngoingTask{Kind: state.SQLEtlKind, ConnectionString: unusableConnection.ConnectionName, Definition: json.RawMessage(`{"EtlType":"Sql"}`)}
-	if len(users) > 0 {
-		t, _ = d.OngoingByName(users[0])
+	if len(existingTaskNames) > 0 {
+		t, _ = d.OngoingByName(existingTaskNames[0])
 	}
 	switch _, exists := d.ConnectionString(unusableConnection.ConnectionName); {
 	case !exists:

@@ -212,7 +212,7 @@ func raceJob(c *client) error {
 	if err := c.updateOwned(t, true); err != nil {
 		return err
 	}
-	pause(time.Duration(c.rand.IntN(1200)) * time.Millisecond)
+	sleep(time.Duration(c.rand.IntN(1200)) * time.Millisecond)
 	return c.updateOwned(t, false)
 }
 

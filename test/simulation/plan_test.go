@@ -66,20 +66,20 @@ func newPlan(seed uint64) plan {
 			p.networkFaults.Dropped, p.networkFaults.Duplicated, p.networkFaults.Reordered = r.IntN(50), r.IntN(50), r.IntN(50)
 		}
 	}
-	total := 0
+	totalWeight := 0
 	for i := range actions {
-		total += actions[i].weight
+		totalWeight += actions[i].weight
 	}
 	number := 0
-	add := func(e event, gap time.Duration) {
+	add := func(e event, meanInterval time.Duration) {
 		for at := time.Duration(0); ; number++ {
-			at += time.Duration(r.Int64N(int64(2 * gap)))
+			at += time.Duration(r.Int64N(int64(2 * meanInterval)))
 			if at >= p.length {
 				return
 			}
 			e.at, e.number, e.node = at, number, r.IntN(p.size+1)
 			if e.fault == nil {
-				pick := r.IntN(total)
+				pick := r.IntN(totalWeight)
 				for i := range actions {
 					if pick -= actions[i].weight; pick < 0 {
 						e.action = &actions[i]
@@ -143,9 +143,9 @@ func (sim *simulation) runAction(e event) {
 
 // runExtraAction runs an action that is not in the plan, and waits for it.
 func (sim *simulation) runExtraAction(n *node, a *action) {
-	const first = 10_000 // above the number of any planned event
+	const firstNumber = 10_000 // above the number of any planned event
 	sim.extraActions++
-	sim.runAction(event{number: first + sim.extraActions, node: slices.Index(sim.nodes, n), action: a})
+	sim.runAction(event{number: firstNumber + sim.extraActions, node: slices.Index(sim.nodes, n), action: a})
 }
 
 // withClient calls run with a client of a node, unless the node is down.
@@ -184,18 +184,18 @@ var faults = []fault{
 	{"restart", func(f *faultRun) { f.restart(f.node, false) }},
 	{"node cut off", func(f *faultRun) {
 		f.sim.network.Cut(f.node.address)
-		pause(f.randomDuration(15 * time.Second))
+		sleep(f.randomDuration(15 * time.Second))
 		f.sim.network.Heal(f.node.address)
 	}},
 	{"link cut in one direction", func(f *faultRun) {
 		f.sim.network.CutLink(f.node.address, f.sim.nodes[f.rand.IntN(len(f.sim.nodes))].address)
-		pause(f.randomDuration(15 * time.Second))
+		sleep(f.randomDuration(15 * time.Second))
 		f.sim.network.Heal(f.node.address)
 	}},
 	{"full disk", func(f *faultRun) {
 		disk := f.node.disk
 		disk.SetSizeBytesMax(disk.UsedBytes() + f.rand.Int64N(200<<10))
-		pause(f.randomDuration(10 * time.Second))
+		sleep(f.randomDuration(10 * time.Second))
 		disk.SetSizeBytesMax(0)
 	}},
 	{"failing disk", func(f *faultRun) {
@@ -203,7 +203,7 @@ var faults = []fault{
 		if proc == nil {
 			return
 		}
-		f.sim.model.failDisk(f.node)
+		f.sim.model.markDiskFailed(f.node)
 		every := 1 + f.rand.IntN(10)
 		proc.disk.Fail(func(op errorfs.Op) error {
 			if op.Seq%every == 0 && op.HasKind(errorfs.WriteAt, errorfs.Sync) {
@@ -211,7 +211,7 @@ var faults = []fault{
 			}
 			return nil
 		})
-		pause(f.randomDuration(5 * time.Second))
+		sleep(f.randomDuration(5 * time.Second))
 		proc.disk.Fail(nil)
 		f.restart(f.node, true)
 	}},
@@ -247,7 +247,7 @@ func (f *faultRun) restart(n *node, powerCut bool) {
 	} else {
 		n.stop()
 	}
-	pause(f.randomDuration(5 * time.Second))
+	sleep(f.randomDuration(5 * time.Second))
 	n.start()
 }
 
@@ -265,7 +265,7 @@ func (n *node) onPowerCut(crash *scheduledCrash) {
 		defer func() { <-n.lifecycleLock }()
 		if n.current() == proc {
 			n.kill(memfs.CrashModes()[crash.seed%uint64(len(memfs.CrashModes()))], crash.seed)
-			pause(time.Duration(crash.seed % uint64(3*time.Second)))
+			sleep(time.Duration(crash.seed % uint64(3*time.Second)))
 			n.start()
 		}
 	})
@@ -276,7 +276,7 @@ func (sim *simulation) runPlan(p plan) {
 	sim.network.SetFaults(p.networkFaults, rand.New(rand.NewPCG(sim.seed, 4)))
 	start := time.Now()
 	for _, e := range p.events {
-		pause(time.Until(start.Add(e.at)))
+		sleep(time.Until(start.Add(e.at)))
 		if e.fault == nil {
 			sim.clients.Go(func() { sim.runAction(e) })
 			continue
@@ -307,7 +307,7 @@ func (sim *simulation) heal() {
 
 // markDiskFailed records that errors were injected into n's disk, after which its process may fail
 // to close.
-func (m *model) failDisk(n *node) {
+func (m *model) markDiskFailed(n *node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.failedDisks[n] = true

@@ -90,7 +90,7 @@ func parseRegister(value []byte) int {
 	return v.Object
 }
 
-func readValues(c *client) error {
+func readValueRegisters(c *client) error {
 	op := c.beginOp(valueRegisters)
 	err := c.errOrDied(c.proc.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
 		for _, key := range registerKeys {
@@ -110,7 +110,7 @@ func readValues(c *client) error {
 
 // writeValueRegister reads a compare-exchange value on the client's node, and replaces it, unless
 // another client changes it first.
-func writeValue(c *client) error {
+func writeValueRegister(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64
 	err := c.errOrDied(c.proc.Cluster().ViewValues(dbName, func(v *values.View) error {
@@ -128,17 +128,17 @@ func writeValue(c *client) error {
 	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
 		result, err := c.proc.ProposeValues(ctx, requestID, cmd)
 		return err == nil && result.Exchange.Successful, err
-	}, readValues)
+	}, readValueRegisters)
 }
 
-func readRegisters(c *client) error {
-	_, _, err := c.loadRegisters()
+func readDocumentRegisters(c *client) error {
+	_, _, err := c.loadDocumentRegisters()
 	return err
 }
 
 // loadDocumentRegisters loads all document registers as a cluster-wide session does, and records
 // the read. It returns their values and change vectors, by ID.
-func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
+func (c *client) loadDocumentRegisters() (numbers map[string]int, vectors map[string]string, err error) {
 	op, vectors := c.beginOp(documentRegisters), map[string]string{}
 	err = c.errOrDied(c.proc.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
 		for _, id := range registerKeys {
@@ -161,13 +161,13 @@ func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]str
 // swapDocumentRegisters loads the document registers on one node, and replaces or deletes one or
 // two of them on a random node, provided that they have not changed. The history records a deletion
 // as a write of 0.
-func swapRegisters(c *client) error {
-	numbers, vectors, err := c.loadRegisters()
+func swapDocumentRegisters(c *client) error {
+	numbers, vectors, err := c.loadDocumentRegisters()
 	if err != nil {
 		return err
 	}
 	// gives other clients time to interfere
-	pause(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond)
+	sleep(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond)
 	c.switchNode()
 	op := c.beginOp(documentRegisters)
 	for _, i := range c.rand.Perm(len(registerKeys))[:1+c.rand.IntN(2)] {
@@ -192,13 +192,13 @@ func swapRegisters(c *client) error {
 			return false, nil
 		}
 		return true, err
-	}, readRegisters)
+	}, readDocumentRegisters)
 }
 
 // checkRegisters reads all registers one last time, and checks their history.
 func (sim *simulation) checkRegisters(ctx context.Context, proc *process) {
 	finalReader := &client{sim: sim, proc: proc, ctx: ctx, number: -1, isFinal: true}
-	if err := errors.Join(readValues(finalReader), readRegisters(finalReader)); err != nil {
+	if err := errors.Join(readValueRegisters(finalReader), readDocumentRegisters(finalReader)); err != nil {
 		sim.t.Errorf("the final read of the registers: %v", err)
 	}
 	for _, anomaly := range histories.CheckRegisters(sim.model.history) {

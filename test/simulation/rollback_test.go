@@ -25,8 +25,8 @@ const unreplicatedPrefix = "unreplicated/"
 // rollbackActions lists the writes before and after a rollback. Each of them is recorded in the
 // model.
 var rollbackActions = []action{
-	{name: "put", run: putOnce},
-	{name: "delete", run: deleteOnce},
+	{name: "put", run: putWriteOnceDocument},
+	{name: "delete", run: deleteWriteOnceDocument},
 	{name: "increment", run: increment},
 	{name: "append", run: appendEntry},
 	{name: "delete range", run: deleteEntry},
@@ -75,7 +75,7 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	snapshot := n.disk.AfterCrash(memfs.AllWritten, 0)
 	sim.tracef("%s: disk snapshot taken", n.address)
 	sim.writeRandomItems(n)
-	sim.runExtraAction(n, &action{name: "transaction", run: transact})
+	sim.runExtraAction(n, &action{name: "transaction", run: putInClusterTransaction})
 	sim.waitUntil("the peers have all writes", convergeTimeout, func() string { return sim.describeDivergence(size) })
 	if sim.rand.IntN(2) == 0 {
 		for _, replica := range replicas {
@@ -101,7 +101,7 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	}
 	sim.writeRandomItems(peer)
 	sim.network.Heal(n.address)
-	pause(time.Duration(sim.rand.IntN(1000)) * time.Millisecond)
+	sleep(time.Duration(sim.rand.IntN(1000)) * time.Millisecond)
 	sim.writeRandomItems(n) // perhaps while it catches up
 	sim.log.coverage[rollbackStage]++
 
@@ -121,7 +121,7 @@ func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
 	sim, folder := n.sim, path.Join(dataDir, "Databases")
 	sim.tracef("%s comes back with %s", n.address, mode)
 	n.rollbacks++
-	n.skew = n.skewMax // docs/replication.md requires that the clock is not set earlier than the lost writes
+	n.skew = n.highestSkew // docs/replication.md requires that the clock is not set earlier than the lost writes
 	if mode == oldDisk {
 		n.disk = snapshot
 		return

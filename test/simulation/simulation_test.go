@@ -44,17 +44,17 @@ func TestSeed(t *testing.T) {
 		sim.addNode().start() // the spare node, which may join later
 		sim.createSharedDocuments()
 		sim.startJobs(p.size)
-		c := sim.subscribe()
-		defer c.stop()
+		workers := sim.subscribe()
+		defer workers.stop()
 		sim.runPlan(p)
 		sim.heal()
 		sim.checkGroups()
 		sim.checkCluster(p.size)
-		sim.checkSubscription(c, p.size)
+		sim.checkSubscription(workers, p.size)
 
 		sim.runStage(restoreStage, func() { sim.restoreLedger(p.size) })
-		sim.runStage(rollbackStage, func() { sim.rollBack(p.size, c) })
-		c.stop()
+		sim.runStage(rollbackStage, func() { sim.rollBack(p.size, workers) })
+		workers.stop()
 		sim.runStage(recoveryStage, func() { sim.recoverCluster(p.size) })
 	})
 }
@@ -201,7 +201,7 @@ func wantedCoverage() []string {
 	list = append(list, restoreStage, rollbackStage, recoveryStage)
 	for k := bundle.Documents; bundle.AllKinds&bundle.NewKinds(k) != 0; k++ {
 		if bundle.Replicated&bundle.NewKinds(k) != 0 {
-			list = append(list, kindName(k))
+			list = append(list, kindCoverageName(k))
 		}
 	}
 	return list
@@ -212,15 +212,15 @@ func wantedCoverage() []string {
 func summarizeFailure(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
-		return tail(text)
+		return excerptOutput(text)
 	}
-	return errs[:min(len(errs), 4000)] + "\n...\n" + tail(trace)
+	return errs[:min(len(errs), 4000)] + "\n...\n" + excerptOutput(trace)
 }
 
 // excerptOutput returns the last 6000 bytes of a seed's output. If the seed hung, so that the
 // output has a goroutine dump, it returns instead the stacks of the goroutines that keep virtual
 // time from advancing.
-func tail(text string) string {
+func excerptOutput(text string) string {
 	if match := blockedGoroutine.FindAllString(text, -1); match != nil {
 		text = strings.Join(match, "\n") + "\nVirtual time cannot advance while these goroutines run, or wait for a mutex whose holder waits for time to pass."
 	}

@@ -20,9 +20,9 @@ var subscriptionActions = []action{{"subscription", 8, changeSubscription}}
 
 // setQuery returns a function for subscriptions.Change.Define that sets the query, and whether the
 // subscription delivers deletes.
-func setQuery(query string, deletes bool) func(state.Subscription) (state.Subscription, error) {
+func setQuery(query string, deliverDeletes bool) func(state.Subscription) (state.Subscription, error) {
 	return func(def state.Subscription) (state.Subscription, error) {
-		def.Query, def.Deletes = query, deletes
+		def.Query, def.Deletes = query, deliverDeletes
 		return def, nil
 	}
 }
@@ -64,7 +64,7 @@ func (sim *simulation) createSubscription(query string) {
 	if _, err := sim.nodes[0].current().Subscriptions().Create(ctx, "", dbName, change); err != nil {
 		sim.t.Fatal(err)
 	}
-	pause(100 * time.Millisecond)
+	sleep(100 * time.Millisecond)
 }
 
 // subscribe starts one or three workers that consume all documents.

@@ -47,7 +47,7 @@ func changeTask(c *client) error {
 func (sim *simulation) checkTasks(size int) {
 	sim.waitUntil("each task has one owner", 2*convergeTimeout, func() string {
 		for _, name := range taskNames {
-			if problem := sim.taskProblem(size, name); problem != "" {
+			if problem := sim.resumeAndCheckTask(size, name); problem != "" {
 				return name + ": " + problem
 			}
 		}
@@ -58,7 +58,7 @@ func (sim *simulation) checkTasks(size int) {
 // resumeAndCheckTask resumes the named task if it is paused. It describes the first condition of
 // checkTasks that the task does not meet yet, or returns "". The task counts as running on a node
 // if the job there has scheduled its next pass.
-func (sim *simulation) taskProblem(size int, name string) string {
+func (sim *simulation) resumeAndCheckTask(size int, name string) string {
 	var owners, running []string
 	for _, n := range sim.replicaNodes(size) {
 		proc := n.current()

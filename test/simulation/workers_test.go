@@ -34,9 +34,9 @@ type consumer struct {
 	lastSender *process                  // the process that sent the last batch
 	arrived    chan struct{}             // closed when the next batch arrives
 	// deliveries counts all versions that were received, including repeats.
-	items     int
-	repeats   int  // redeliveries of unconfirmed versions
-	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
+	deliveries int
+	repeats    int  // redeliveries of unconfirmed versions
+	mayRepeat  bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
 // deliveryState records what a consumer has received of one document.
@@ -49,7 +49,7 @@ type deliveryState struct {
 }
 
 // deliveredVersion is one delivered version of a document. item is its JSON as it was delivered.
-type version struct {
+type deliveredVersion struct {
 	id, item string
 	vector   changevector.Vector
 	deleted  bool
@@ -57,16 +57,16 @@ type version struct {
 
 // consume starts workers that stay connected to whichever node owns a subscription, until the
 // consumer's stop function is called. See consumer for retryInterval and singleFailure.
-func (sim *simulation) consume(name string, workers int, retry time.Duration, singleFailure bool) *consumer {
+func (sim *simulation) consume(name string, workerCount int, retryInterval time.Duration, singleFailure bool) *consumer {
 	ctx, cancel := context.WithCancel(sim.t.Context())
-	c := &consumer{sim: sim, name: name, retryInterval: retry, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
+	c := &consumer{sim: sim, name: name, retryInterval: retryInterval, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
 	c.options = subscription.WorkerOptions{Strategy: subscription.WaitForFree, MaxDocs: []int{2, 8, 100}[sim.rand.IntN(3)]}
-	if workers > 1 {
+	if workerCount > 1 {
 		c.options.Strategy = subscription.Concurrent
 	}
 	var running sync.WaitGroup
 	c.stop = func() { cancel(); running.Wait() }
-	for i := range workers {
+	for i := range workerCount {
 		r := rand.New(rand.NewPCG(sim.seed, uint64(i)<<8|7))
 		running.Go(func() { c.follow(ctx, r) })
 	}
@@ -84,7 +84,7 @@ func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 				}
 			}
 		}
-		pause(c.retryInterval)
+		sleep(c.retryInterval)
 	}
 }
 
@@ -110,7 +110,7 @@ func (c *consumer) consumeFrom(ctx context.Context, proc *process, r *rand.Rand)
 			break
 		}
 		versions := c.receive(proc, batch)
-		pause(time.Duration(r.IntN(20)) * time.Millisecond)
+		sleep(time.Duration(r.IntN(20)) * time.Millisecond)
 		if err = proc.errOrDied(worker.Ack(ctx, batch.ID, nil)); err == nil {
 			c.confirm(versions)
 		}
@@ -121,7 +121,7 @@ func (c *consumer) consumeFrom(ctx context.Context, proc *process, r *rand.Rand)
 
 // receive checks that a batch neither repeats a confirmed version nor has a version older than a
 // confirmed one. It records the versions in the batch as received, and returns them.
-func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions []version) {
+func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions []deliveredVersion) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var traceItems []string
@@ -135,7 +135,7 @@ func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions [
 		if err != nil {
 			c.sim.t.Error(err)
 		}
-		v := version{id: item.ID, item: string(item.Data), vector: vector, deleted: bytes.Contains(item.Data, []byte(`"@deleted":true`))}
+		v := deliveredVersion{id: item.ID, item: string(item.Data), vector: vector, deleted: bytes.Contains(item.Data, []byte(`"@deleted":true`))}
 		d := c.documents[v.id]
 		if d == nil {
 			d = &deliveryState{received: map[string]bool{}, confirmed: map[string]bool{}}
@@ -154,7 +154,7 @@ func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions [
 		versions, traceItems = append(versions, v), append(traceItems, fmt.Sprint(v.id, " ", vector))
 	}
 	c.sim.tracef("%s gets from %s: %s", c.name, proc.node.address, strings.Join(traceItems, "; "))
-	c.items, c.lastSender = c.items+len(versions), proc
+	c.deliveries, c.lastSender = c.deliveries+len(versions), proc
 	close(c.arrived)
 	c.arrived = make(chan struct{})
 	return versions
@@ -169,7 +169,7 @@ func (c *consumer) allowRepeats() {
 
 // confirm records the versions of an acknowledged batch as confirmed, if their confirmation is
 // durable. See consumer.singleFailure.
-func (c *consumer) confirm(versions []version) {
+func (c *consumer) confirm(versions []deliveredVersion) {
 	var common changevector.Vector
 	if !c.singleFailure {
 		common = c.sim.commonVector()

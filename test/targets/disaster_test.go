@@ -77,11 +77,11 @@ func decode[T any](t *testing.T, text []byte) (v T) {
 
 // awaitOperation waits for the operation whose ID is in response, and requires it to succeed.
 // databasePath is the path of the operation's database, or empty for a server-wide operation.
-func (n *node) awaitOperation(scope string, response []byte) {
+func (n *node) awaitOperation(databasePath string, response []byte) {
 	n.t.Helper()
 	id := decode[struct{ OperationID int64 }](n.t, response).OperationID
 	await(n.t, "the operation has ended", func() bool {
-		response = n.mustRequest(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
+		response = n.mustRequest(fmt.Sprintf("GET %s/operations/state?id=%d", databasePath, id), nil)
 		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
 	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
@@ -160,7 +160,7 @@ func (n *node) backUp(definition object, attachment []byte) {
 	n.awaitOperation(shop, n.mustRequest(runRequest+"false", nil))
 	if definition["Continuous"] == true {
 		write(25, "third")
-		written := time.Now()
+		lastChangeAt := time.Now()
 		// This write stores the same content again. Its commit is later than lastChangeAt, so the
 		// log can become restorable past that time.
 		n.mustRequest("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
@@ -169,7 +169,7 @@ func (n *node) backUp(definition object, attachment []byte) {
 			targets := decode[struct {
 				Tasks []struct{ Targets []targetStatus }
 			}](n.t, n.mustRequest("GET "+shop+"/admin/backups", nil)).Tasks[0].Targets
-			return len(targets) == 3 && !slices.ContainsFunc(targets, func(r targetStatus) bool { return r.RestorableUntil.Before(written) })
+			return len(targets) == 3 && !slices.ContainsFunc(targets, func(r targetStatus) bool { return r.RestorableUntil.Before(lastChangeAt) })
 		})
 	}
 	wantNoSecret(n.t, string(n.mustRequest("GET "+shop+"/admin/backups", nil))+string(n.mustRequest("GET /admin/databases?name=Shop", nil)))

@@ -35,7 +35,7 @@ func assumeRole(t *testing.T, dest objstore.Destination, actions ...string) objs
 }
 
 func TestS3_LockedFilesCannotBeRemoved(t *testing.T) {
-	plain, opts := s3Server.newDestination(t), testOptions()
+	destWithoutLocking, opts := s3Server.newDestination(t), testOptions()
 	opts.PartBytes = s3Server.partBytes
 	dest, until := newBucketWithOptions(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), time.Now().Add(time.Hour)
 	target, client := openTarget(t, opts, dest), s3Client(t, s3Server.Address(t))
@@ -50,7 +50,7 @@ func TestS3_LockedFilesCannotBeRemoved(t *testing.T) {
 		wantError[*objstore.RefusedError](t, target.Remove(t.Context(), name), "locked until")
 		wantError[*objstore.RefusedError](t, noLockAccess.Remove(t.Context(), name), "when its lock ends")
 		wantFile(t, target, name, b)
-		wantError[*objstore.RefusedError](t, openTarget(t, opts, plain).Put(t.Context(), name, objstore.Bytes(b), until), "Enable Object Lock")
+		wantError[*objstore.RefusedError](t, openTarget(t, opts, destWithoutLocking).Put(t.Context(), name, objstore.Bytes(b), until), "Enable Object Lock")
 	}
 
 	// Removing an unlocked file leaves neither a version nor a delete marker.

@@ -151,8 +151,8 @@ func newContainer(t *testing.T, address string) objstore.Destination {
 // sshKey is a host key or a user key.
 type sshKey struct {
 	ssh.Signer
-	private any
-	text    string
+	private    any
+	privatePEM string
 }
 
 // newSSHKey takes the results of a function that generates a key, and panics if err is not nil.
@@ -177,7 +177,7 @@ var hostKey, secondHostKey, userKey = newEd25519Key(), newSSHKey(ecdsa.GenerateK
 func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	for name, text := range map[string]string{
-		"host": hostKey.text, "host2": secondHostKey.text, "users": string(ssh.MarshalAuthorizedKey(userKey.PublicKey())),
+		"host": hostKey.privatePEM, "host2": secondHostKey.privatePEM, "users": string(ssh.MarshalAuthorizedKey(userKey.PublicKey())),
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
@@ -188,11 +188,11 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 	} {
 		args = append(args, "-o", option)
 	}
-	if lenient := []string{"-o", "PerSourcePenalties=no"}; serverCommand("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
+	if noPenalties := []string{"-o", "PerSourcePenalties=no"}; serverCommand("sshd", nil, append(append(noPenalties, "-t"), args...)...).Run() == nil {
 		// Since version 9.8, sshd blocks an address whose connections keep breaking, which these
 		// tests cause on purpose. Older versions reject the option that turns the blocking off, so
 		// "sshd -t" above checks first that the option is known.
-		args = append(args, lenient...)
+		args = append(args, noPenalties...)
 	}
 	return serverCommand("sshd", nil, args...)
 }
@@ -202,7 +202,7 @@ func newRemoteFolder(t *testing.T, address string) objstore.Destination {
 	currentUser, err := user.Current()
 	must(t, err)
 	return objstore.Destination{SFTP: &objstore.SFTPSettings{
-		Host: "127.0.0.1", Port: addressPort(address), UserName: currentUser.Username, PrivateKey: userKey.text, HostKeyFingerprint: hostKey.fingerprint(),
+		Host: "127.0.0.1", Port: addressPort(address), UserName: currentUser.Username, PrivateKey: userKey.privatePEM, HostKeyFingerprint: hostKey.fingerprint(),
 		RemoteFolderName: t.TempDir() + "/my backups/é",
 	}}
 }

@@ -33,7 +33,7 @@ func TestSFTP_SignsInWithKeys(t *testing.T) {
 	wantError[*objstore.InvalidError](t, tryPut(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }),
 		hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
 
-	wantError[*objstore.RefusedError](t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
+	wantError[*objstore.RefusedError](t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKey = other.privatePEM }), "sign in", "PrivateKey")
 	wantError[*objstore.InvalidError](t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
 	block, err := ssh.MarshalPrivateKeyWithPassphrase(userKey.private, "", []byte("hunter2"))
 	must(t, err)

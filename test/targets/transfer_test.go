@@ -108,7 +108,7 @@ func TestTargets_ResumeAfterConnectionBreaksAtAnyPoint(t *testing.T) {
 	})
 }
 
-func TestTargets_ResendOnlyOnePart(t *testing.T) {
+func TestTargets_ResendOnlyOnePartAfterConnectionBreaks(t *testing.T) {
 	forEachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
 		dest, opts := s.newDestination(t), testOptions()

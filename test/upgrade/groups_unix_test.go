@@ -13,19 +13,19 @@ import (
 // addReplica creates a new database on firstNode, and adds a replica of it on addedNode. The
 // returned function waits until that replica is a member and all nodes agree on the group, which
 // shows that each build applied the same commands with the same result.
-func (u *upgrade) addReplica(from, to int) (await func()) {
+func (u *upgradeCluster) addReplica(firstNode, addedNode int) (await func()) {
 	u.t.Helper()
-	name := nodes.Tag(from) + "-to-" + nodes.Tag(to)
+	name := nodes.Tag(firstNode) + "-to-" + nodes.Tag(addedNode)
 	mustRequest := func(node int, request string, in any) {
 		u.t.Helper()
 		u.WaitUntil(request, func() error { return u.Do(u.t.Context(), node, request, in, nil) })
 	}
 	mustRequest(nodeA, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{
-		"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(from)}},
+		"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(firstNode)}},
 	})
-	mustRequest(from, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
-	mustRequest(nodeA, "PUT /admin/databases/node?raft-request-id=add-"+name+"&name="+name+"&node="+nodes.Tag(to), nil)
-	mustRequest(to, "GET /databases/"+name+"/docs?id=first", nil)
+	mustRequest(firstNode, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
+	mustRequest(nodeA, "PUT /admin/databases/node?raft-request-id=add-"+name+"&name="+name+"&node="+nodes.Tag(addedNode), nil)
+	mustRequest(addedNode, "GET /databases/"+name+"/docs?id=first", nil)
 	return func() {
 		u.t.Helper()
 		u.WaitUntil("all nodes know the new member of "+name, func() error {
@@ -43,7 +43,7 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 				}
 				topology := record.Topology
 				groups = append(groups, fmt.Sprintf("%v %d %s", topology.Members, topology.ReplicationFactor, topology.Stamp))
-				if !slices.Contains(topology.Members, nodes.Tag(to)) || groups[node] != groups[0] {
+				if !slices.Contains(topology.Members, nodes.Tag(addedNode)) || groups[node] != groups[0] {
 					return fmt.Errorf("the nodes report the groups %q, want them equal and with the new member", groups)
 				}
 			}
@@ -55,15 +55,15 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 // changeGroups adds replicas in both directions between A, which runs this build, and the nodes
 // that run the older build. The caller must call the returned function once all nodes are upgraded.
 // It waits until both new replicas are members.
-func (u *upgrade) changeGroups() (await func()) {
+func (u *upgradeCluster) changeGroups() (await func()) {
 	u.t.Helper()
-	toOlder, toCurrent := u.addReplica(nodeA, nodeC), u.addReplica(nodeB, nodeA)
-	toOlder()
+	awaitReplicaOnOlder, awaitReplicaOnCurrent := u.addReplica(nodeA, nodeC), u.addReplica(nodeB, nodeA)
+	awaitReplicaOnOlder()
 	// The earliest builds, which lack this route, never report that a new replica has caught up. If
 	// B runs one of them, the replica on A can become a member only after B is upgraded.
 	if u.Do(u.t.Context(), nodeB, "GET /admin/cluster/status", nil, nil) == nil {
-		toCurrent()
+		awaitReplicaOnCurrent()
 	}
 	u.settle("add replicas")
-	return func() { toOlder(); toCurrent() }
+	return func() { awaitReplicaOnOlder(); awaitReplicaOnCurrent() }
 }

@@ -129,16 +129,16 @@ func (l *load) awaitProgress(c *nodes.Cluster) {
 	c.WaitUntil("all clients write", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		var behind error
+		var noProgressErr error
 		for _, w := range l.writers {
 			if _, ok := before[w]; !ok {
 				before[w] = w.acknowledged
 			}
 			if w.acknowledged < before[w]+writesMin {
-				behind = fmt.Errorf("the writer %s makes no progress; last error: %v", w.name, w.errs[max(0, len(w.errs)-1):])
+				noProgressErr = fmt.Errorf("the writer %s makes no progress; last error: %v", w.name, w.errs[max(0, len(w.errs)-1):])
 			}
 		}
-		return behind
+		return noProgressErr
 	})
 }
 

@@ -39,14 +39,14 @@ func buildOld(t *testing.T, commit string) string {
 	}
 	sources := t.TempDir()
 	archive := filepath.Join(sources, "sources.tar")
-	for _, step := range [][]string{
+	for _, dirAndCommand := range [][]string{
 		{root, "git", "archive", "-o", archive, hash},
 		{sources, "tar", "-xf", archive},
 		{sources, "go", "build", "-ldflags", "-X main.version=" + hash[:8], "-o", binary + ".new", "./cmd/rookery"},
 		{sources, "mv", binary + ".new", binary},
 	} {
-		if out, err := run(step[0], step[1:]...); err != nil {
-			t.Fatalf("%v: %v\n%s", step[1:], err, out)
+		if out, err := run(dirAndCommand[0], dirAndCommand[1:]...); err != nil {
+			t.Fatalf("%v: %v\n%s", dirAndCommand[1:], err, out)
 		}
 	}
 	return binary

@@ -59,7 +59,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // upgradeCluster is a cluster under load whose nodes switch between builds.
-type upgrade struct {
+type upgradeCluster struct {
 	*nodes.Cluster
 	t      *testing.T
 	load   *load
@@ -68,32 +68,32 @@ type upgrade struct {
 	steps int
 }
 
-func startCluster(t *testing.T, old, logs string) *upgrade {
+func startCluster(t *testing.T, old, logs string) *upgradeCluster {
 	t.Helper()
 	if err := os.MkdirAll(logs, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	u := &upgrade{Cluster: nodes.Start(t, nodes.Options{Binary: old, LogDir: logs}), t: t, builds: []string{old, old, old}}
+	u := &upgradeCluster{Cluster: nodes.Start(t, nodes.Options{Binary: old, LogDir: logs}), t: t, builds: []string{old, old, old}}
 	u.load = startLoad(t, u.Cluster)
 	u.settle("before")
 	return u
 }
 
 // rollingRestart restarts nodes with a binary, one after the other.
-func (u *upgrade) rollingRestart(label, binary string, order ...int) {
+func (u *upgradeCluster) rollingRestart(label, binary string, order ...int) {
 	u.t.Helper()
 	for _, node := range order {
-		name := label + " " + nodes.Tag(node)
+		nodeLabel := label + " " + nodes.Tag(node)
 		if u.Leader() == node {
-			name += " (leader)"
+			nodeLabel += " (leader)"
 		}
-		u.restartTogether(name, map[int]string{node: binary})
+		u.restartTogether(nodeLabel, map[int]string{node: binary})
 	}
 }
 
 // restartTogether restarts nodes at the same time, each with its own binary. It checks that the
 // cluster version cannot be raised while a node runs the older build.
-func (u *upgrade) restartTogether(name string, binaries map[int]string) {
+func (u *upgradeCluster) restartTogether(label string, binaries map[int]string) {
 	u.t.Helper()
 	var changed []int
 	for node, binary := range binaries {
@@ -103,17 +103,17 @@ func (u *upgrade) restartTogether(name string, binaries map[int]string) {
 	for _, node := range changed {
 		u.RestartWithBinary(node, binaries[node])
 	}
-	u.settle(name)
-	current, older := slices.Index(u.builds, *binaryFlag), slices.IndexFunc(u.builds, func(binary string) bool { return binary != *binaryFlag })
-	if current >= 0 && older >= 0 {
-		u.wantRefused(current, "POST /admin/cluster/upgrade", "Node "+nodes.Tag(older)+" runs an older build")
+	u.settle(label)
+	currentBuildNode, olderBuildNode := slices.Index(u.builds, *binaryFlag), slices.IndexFunc(u.builds, func(binary string) bool { return binary != *binaryFlag })
+	if currentBuildNode >= 0 && olderBuildNode >= 0 {
+		u.wantRefused(currentBuildNode, "POST /admin/cluster/upgrade", "Node "+nodes.Tag(olderBuildNode)+" runs an older build")
 	}
 }
 
 // settle ends a step of the test. It writes a document on each node, and waits until these
 // documents have reached all nodes and all clients make progress. It then logs the clients' longest
 // gap between acknowledgments, and their failures, under the given label.
-func (u *upgrade) settle(name string) {
+func (u *upgradeCluster) settle(label string) {
 	u.t.Helper()
 	u.steps++
 	var ids []string
@@ -135,13 +135,13 @@ func (u *upgrade) settle(name string) {
 		})
 	}
 	u.load.awaitProgress(u.Cluster)
-	u.t.Logf("%-28s %s", name, u.load.takeStats())
+	u.t.Logf("%-28s %s", label, u.load.takeStats())
 }
 
 // saveAsNewClient stores a document with a client that has just connected to one node. Unlike the
 // long-running clients, it uses the features that this node's build offers, such as retryable
 // writes.
-func (u *upgrade) saveAsNewClient(node int, id string) error {
+func (u *upgradeCluster) saveAsNewClient(node int, id string) error {
 	ctx := u.t.Context()
 	store, err := client.Open(ctx, client.Config{URLs: u.PublicURLs()[node : node+1], Database: nodes.Database})
 	if err != nil {
@@ -153,7 +153,7 @@ func (u *upgrade) saveAsNewClient(node int, id string) error {
 
 // wantRefused waits until a request fails with status 409 and a message that contains text. The
 // request must never succeed.
-func (u *upgrade) wantRefused(node int, request, text string) {
+func (u *upgradeCluster) wantRefused(node int, request, text string) {
 	u.t.Helper()
 	u.WaitUntil(request+" is refused", func() error {
 		err := u.Do(u.t.Context(), node, request, nil, nil)
@@ -168,7 +168,7 @@ func (u *upgrade) wantRefused(node int, request, text string) {
 }
 
 // raiseClusterVersion finishes the upgrade as an operator would.
-func (u *upgrade) raiseClusterVersion() {
+func (u *upgradeCluster) raiseClusterVersion() {
 	u.t.Helper()
 	awaitOutput := func(want string, args ...string) {
 		u.t.Helper()
@@ -190,7 +190,7 @@ func (u *upgrade) raiseClusterVersion() {
 
 // wantOldBuildRefused checks that the older build can now neither join nor start, and that its
 // attempts do no harm.
-func (u *upgrade) wantOldBuildRefused(old string) {
+func (u *upgradeCluster) wantOldBuildRefused(old string) {
 	u.t.Helper()
 	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())
 	defer stop()

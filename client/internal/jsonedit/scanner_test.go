@@ -18,25 +18,25 @@ func FuzzScanner(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		var values, texts []string
+		var rawValues, decodedStrings []string
 		s := jsonedit.NewScanner(text)
 		s.Enter()
 		for _, ok := s.Next(); ok; _, ok = s.Next() {
 			scannerCopy := s
-			values, texts = append(values, string(s.Value())), append(texts, scannerCopy.Text())
+			rawValues, decodedStrings = append(rawValues, string(s.Value())), append(decodedStrings, scannerCopy.Text())
 		}
 		want, err := jsonedit.ParseObject(text)
 		if err != nil || !json.Valid(text) || !utf8.Valid(text) {
 			return
 		}
-		if s.Err() != nil || len(values) != len(want) {
-			t.Fatalf("scanned values = %q, error = %v, want %d members", values, s.Err(), len(want))
+		if s.Err() != nil || len(rawValues) != len(want) {
+			t.Fatalf("scanned values = %q, error = %v, want %d members", rawValues, s.Err(), len(want))
 		}
 		for i, m := range want {
 			var wantText string
 			_ = json.Unmarshal(m.Value, &wantText) // stays empty if the value is not a string
-			if values[i] != string(m.Value) || texts[i] != wantText {
-				t.Errorf("member %d: got %s and %q, want %s", i, values[i], texts[i], m.Value)
+			if rawValues[i] != string(m.Value) || decodedStrings[i] != wantText {
+				t.Errorf("member %d: got %s and %q, want %s", i, rawValues[i], decodedStrings[i], m.Value)
 			}
 		}
 	})

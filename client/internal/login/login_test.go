@@ -12,7 +12,7 @@ import (
 
 // testVectors is one recorded login, which the server's tests use too. Request and Response are the
 // messages as they are sent; RequestContent and ResponseContent are their plaintexts.
-type vectors struct {
+type testVectors struct {
 	Key, Origin, Token                                 string
 	ServerPrivate, ServerPublic, ClientPrivate         []byte
 	RequestContent, Request, ResponseContent, Response []byte
@@ -31,7 +31,7 @@ func mustPrivateKey(raw []byte) hpke.PrivateKey {
 
 // loadVectors returns the server's test vectors, and the corresponding Attempt at the point where
 // its request has been sent.
-func loadVectors() (v vectors, a *Attempt) {
+func loadVectors() (v testVectors, a *Attempt) {
 	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
 	key, _ := ParseKey(v.Key)
 	return must(v, err), &Attempt{Request: v.Request, key: key, ephemeral: mustPrivateKey(v.ClientPrivate)}

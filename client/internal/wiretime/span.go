@@ -36,12 +36,12 @@ func (d *Span) UnmarshalJSON(text []byte) error {
 	if m == nil {
 		return fmt.Errorf("%q is not a time span", s)
 	}
-	days, err := time.ParseDuration("0" + m[1] + "h")
+	daysAsHours, err := time.ParseDuration("0" + m[1] + "h")
 	if err != nil {
 		return err
 	}
 	rest, err := time.ParseDuration(m[2] + "h" + m[3] + "m" + m[4] + "s")
-	*d = Span(min(24*min(days, Max/24)+min(rest, Max), Max))
+	*d = Span(min(24*min(daysAsHours, Max/24)+min(rest, Max), Max))
 	return err
 }
 

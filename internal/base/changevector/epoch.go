@@ -152,8 +152,8 @@ func (v Vector) maxEpochsPerReplica() (highest int) {
 // differs from the merge lacks writes that the other has.
 func compareCompacted(a, b Vector) Order {
 	merged := Merge(a, b)
-	less := compareEntries(a.Compact(), merged) != Equal
-	greater := compareEntries(b.Compact(), merged) != Equal
+	less := compareEntrywise(a.Compact(), merged) != Equal
+	greater := compareEntrywise(b.Compact(), merged) != Equal
 	return toOrder(less, greater)
 }
 

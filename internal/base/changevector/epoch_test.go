@@ -61,7 +61,7 @@ func TestNewEpochID_BelongsToItsReplica(t *testing.T) {
 
 // A merged vector has at most EpochsMax+1 entries of a replica: EpochsMax epochs, and the replica's
 // own ID. The test also checks that both vectors contain their intersection.
-func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
+func TestMerge_WithEpochsIsCommutativeAssociativeAndBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := drawEpochVector(t), drawEpochVector(t), drawEpochVector(t)
 		merged := changevector.Merge(a, b)
@@ -93,7 +93,7 @@ func TestIncludes_AgreesWithCompare(t *testing.T) {
 }
 
 // To exclude a write, the test lowers the vector to the etag just before that write.
-func TestLower_ExcludesEveryLimit(t *testing.T) {
+func TestLower_ExcludesWritesAfterEachLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawEpochVector(t)
 		excluded := rapid.SliceOfN(rapid.Custom(drawEpochEntry), 1, 4).Draw(t, "excluded")

@@ -43,11 +43,11 @@ func Compare(a, b Vector) Order {
 	if a.maxEpochsPerReplica() >= EpochsMax || b.maxEpochsPerReplica() >= EpochsMax {
 		return compareCompacted(a, b)
 	}
-	return compareEntries(a, b)
+	return compareEntrywise(a, b)
 }
 
 // compareEntrywise is Compare without implied epochs: every missing entry counts as etag 0.
-func compareEntries(a, b Vector) Order {
+func compareEntrywise(a, b Vector) Order {
 	less, greater := false, false
 	for len(a) > 0 || len(b) > 0 {
 		var etagA, etagB int64

@@ -145,8 +145,8 @@ func TestDial_AllowsListedNodesWithoutAllowLoopback(t *testing.T) {
 	}
 	wantDial(t, policyWithNode("127.0.0.1:444"), "localhost", "127.0.0.1", "AllowLoopback")
 	wantDial(t, policyWithNode("127.0.0.2:443"), "localhost", "127.0.0.1", "AllowLoopback")
-	listed := policyWithNode("127.0.0.1:443")
+	restricted := policyWithNode("127.0.0.1:443")
 	rule, _ := egress.ParseRule("example.com")
-	listed.Allowed = []egress.Rule{rule}
-	wantDial(t, listed, "localhost", "127.0.0.1", "AllowedHosts")
+	restricted.Allowed = []egress.Rule{rule}
+	wantDial(t, restricted, "localhost", "127.0.0.1", "AllowedHosts")
 }

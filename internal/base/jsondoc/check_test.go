@@ -36,7 +36,7 @@ func TestCheck_DetectsBitFlips(t *testing.T) {
 	}
 }
 
-func TestCheck_DetectsTruncation(t *testing.T) {
+func TestCheck_DetectsTruncationAndTrailingByte(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5]]}`)
 	for n := range doc {
 		if _, err := jsondoc.Check(doc[:n]); err == nil {

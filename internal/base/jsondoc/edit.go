@@ -25,7 +25,7 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 		return nil, err
 	}
 	s := splice{start: loc.start, end: loc.end}
-	if loc.missing == 0 {
+	if loc.missingCount == 0 {
 		s.text = canonical.Text()
 		if !loc.hasTable && canonical.Root().table == 0 {
 			if out, ok := s.applyWithoutParsing(d); ok {
@@ -34,12 +34,12 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 		}
 		return s.apply(d)
 	}
-	for i := len(path) - loc.missing; i < len(path); i++ {
+	for i := len(path) - loc.missingCount; i < len(path); i++ {
 		if !isValidWTF8(path[i]) {
 			return nil, &PathError{Path: path, At: i, Msg: "the name is not UTF-8"}
 		}
 	}
-	missingNames := loc.missing
+	missingNames := loc.missingCount
 	if loc.parent.Kind() == Array {
 		missingNames-- // the first missing path element is an array index
 	}
@@ -58,10 +58,10 @@ func Remove(d Doc, path []string) (Doc, error) {
 		return nil, &PathError{Path: path, Msg: "the root cannot be removed"}
 	}
 	loc, err := locate(d, path)
-	if err != nil || loc.missing > 0 {
+	if err != nil || loc.missingCount > 0 {
 		return d, nil //nolint:nilerr // a path that leads nowhere has no value to remove
 	}
-	s := splice{start: loc.entry, end: loc.end}
+	s := splice{start: loc.entryStart, end: loc.end}
 	text := d.Text()
 	switch {
 	case text[s.end] == ',':
@@ -74,11 +74,11 @@ func Remove(d Doc, path []string) (Doc, error) {
 
 // A location describes where a path leads in the text of a document.
 type location struct {
-	parent     Value // the array or object that contains the value, or will contain it
-	entry      int   // offset of the entry: of its name in an object, else of its value
-	start, end int   // range of the value; if it is missing, both are at parent's closing bracket
-	missing    int   // number of elements at the end of the path that do not exist
-	hasTable   bool  // the value has a table
+	parent       Value // the array or object that contains the value, or will contain it
+	entryStart   int   // offset of the entry: of its name in an object, else of its value
+	start, end   int   // range of the value; if it is missing, both are at parent's closing bracket
+	missingCount int   // number of elements at the end of the path that do not exist
+	hasTable     bool  // the value has a table
 }
 
 // locate follows path from d's root.
@@ -95,16 +95,16 @@ func locate(d Doc, path []string) (location, error) {
 		loc.parent = v
 		if n == v.Len() {
 			_, end := v.Span()
-			loc.entry, loc.start, loc.end = end-1, end-1, end-1
-			loc.missing = len(path) - i
+			loc.entryStart, loc.start, loc.end = end-1, end-1, end-1
+			loc.missingCount = len(path) - i
 			return loc, nil
 		}
 		var name Value
 		name, v = v.Entry(n)
 		loc.start, loc.end = v.Span()
-		loc.entry, loc.hasTable = loc.start, v.table > 0
+		loc.entryStart, loc.hasTable = loc.start, v.table > 0
 		if loc.parent.Kind() == Object {
-			loc.entry, _ = name.Span()
+			loc.entryStart, _ = name.Span()
 		}
 	}
 	return loc, nil
@@ -143,16 +143,16 @@ func (v Value) fieldIndex(name string) int {
 // appendNested appends value, nested in one single-field object for each of names: the names a and
 // b give {"a":{"b":value}}. The caller sets omitOuterBraces if the first field is being added to an
 // existing object.
-func appendNested(dst []byte, names []string, value []byte, bare bool) []byte {
+func appendNested(dst []byte, names []string, value []byte, omitOuterBraces bool) []byte {
 	for i, name := range names {
-		if i > 0 || !bare {
+		if i > 0 || !omitOuterBraces {
 			dst = append(dst, '{')
 		}
 		dst = append(AppendString(dst, name), ':')
 	}
 	dst = append(dst, value...)
 	closing := len(names)
-	if bare {
+	if omitOuterBraces {
 		closing--
 	}
 	for range closing {
@@ -200,22 +200,22 @@ func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 //
 // v belongs to the old document, from which the offsets are read. d is the spliced copy, to which
 // they are written, and in which each table is delta bytes later.
-func (d Doc) shiftOffsets(v Value, from, delta int) {
-	if v.table == 0 || int(v.end) <= from {
+func (d Doc) shiftOffsets(v Value, spliceStart, delta int) {
+	if v.table == 0 || int(v.end) <= spliceStart {
 		return
 	}
 	width, t := v.doc.width(), v.layout()
 	base := headerFixedBytes + width
 	for i := range t.n {
 		off := t.slots + i*width
-		start, table := v.slot(t.slots, i)
+		start, table := v.readSlot(t.slots, i)
 		if table > 0 {
 			_, child := v.Entry(i)
-			d.shiftOffsets(child, from, delta)
+			d.shiftOffsets(child, spliceStart, delta)
 			_, off = v.doc.tableCount(table)
 			off -= width // an entry with a table has its start in that table, before the count
 		}
-		if start > from {
+		if start > spliceStart {
 			putUint(d[off+delta:], uint32(start-base+delta), width)
 		}
 	}

@@ -21,7 +21,7 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 	}
 	text := v.Raw()
 	width := minOffsetWidth(len(text))
-	for !p.indexValue(v, width) {
+	for !p.buildIndex(v, width) {
 		width++
 	}
 	dst = slices.Grow(dst, headerFixedBytes+width+len(text)+len(p.index))
@@ -33,7 +33,7 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 
 // buildIndex builds in p.index the index of a document whose root is v. It returns false if the
 // index is too large for width.
-func (p *Parser) indexValue(v Value, width int) bool {
+func (p *Parser) buildIndex(v Value, width int) bool {
 	p.reset(nil, nil, width)
 	if v.table != 0 {
 		p.copyTable(v, v.start-uint32(v.doc.textOff()), 0)
@@ -55,16 +55,16 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 		p.growSlots()
 	}
 	for i := range t.n {
-		slot := d.offset(t.slots+i*w, w)
+		slot := d.loadUint(t.slots+i*w, w)
 		if slot&slotFlag(w) == 0 {
 			p.slots[base+i] = slot - origin
 			continue
 		}
-		entry, inner := v.Entry(i)
-		if entry.end == 0 {
-			entry = inner
+		entryHead, child := v.Entry(i)
+		if entryHead.end == 0 {
+			entryHead = child
 		}
-		p.copyTable(inner, origin, entry.start-uint32(d.textOff())-origin)
+		p.copyTable(child, origin, entryHead.start-uint32(d.textOff())-origin)
 		p.slots[base+i] = tableMark | uint32(len(p.index))
 	}
 	object := d[v.start] == '{'
@@ -73,7 +73,7 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 	case large:
 		p.names = p.names[:0]
 		for i := range t.n {
-			p.names = append(p.names, nameRef{field: int32(d.offset(t.names+i*w, w))})
+			p.names = append(p.names, nameRef{field: int32(d.loadUint(t.names+i*w, w))})
 		}
 	case object:
 		copy(p.fingerprints[base:], d[t.names:t.names+t.n])

@@ -30,40 +30,40 @@ func (v Value) layout() (t tableLayout) {
 
 // tableCount returns the number of entries in the table that ends at the offset tableEnd, and the
 // offset of its count field.
-func (d Doc) tableCount(end int) (n, off int) {
-	n = int(d[end-1])
+func (d Doc) tableCount(tableEnd int) (n, off int) {
+	n = int(d[tableEnd-1])
 	if n == countLong {
-		return int(le32(d[end-countLongBytes:])), end - countLongBytes
+		return int(le32(d[tableEnd-countLongBytes:])), tableEnd - countLongBytes
 	}
-	return n, end - 1
+	return n, tableEnd - 1
 }
 
 // loadUint reads an integer of width bytes at off, which must be in the index. Unlike getUint, it
 // needs no branch: it loads the four bytes that end where the integer ends, and shifts out the
 // extra leading bytes. The load stays within d, because the text or other offsets precede the
 // integer.
-func (d Doc) offset(off, width int) uint32 {
+func (d Doc) loadUint(off, width int) uint32 {
 	return le32(d[off+width-4:]) >> ((32 - 8*width) & 31)
 }
 
 // decodeSlot decodes s, a slot of the table that ends at the offset tableEnd. It returns two
 // offsets in d: start, where the entry begins, and table, where the table of the entry's value
 // ends. table is 0 if the value has none.
-func (d Doc) entry(s uint32, end, width int) (start, table int) {
+func (d Doc) decodeSlot(s uint32, tableEnd, width int) (start, table int) {
 	flag := slotFlag(width)
 	if s&flag == 0 {
 		return int(s) + headerFixedBytes + width, 0
 	}
-	table = end - int(s&^flag)
+	table = tableEnd - int(s&^flag)
 	_, off := d.tableCount(table)
-	return int(d.offset(off-width, width)) + headerFixedBytes + width, table
+	return int(d.loadUint(off-width, width)) + headerFixedBytes + width, table
 }
 
 // readSlot reads the slot of entry i of v, and decodes it as Doc.decodeSlot does. slots is the
 // offset at which the slots of v's table begin.
-func (v Value) slot(slots, i int) (start, table int) {
+func (v Value) readSlot(slots, i int) (start, table int) {
 	width := v.doc.width()
-	return v.doc.entry(v.doc.offset(slots+i*width, width), int(v.table), width)
+	return v.doc.decodeSlot(v.doc.loadUint(slots+i*width, width), int(v.table), width)
 }
 
 // entryEnd returns the offset just past entry i of v.
@@ -71,7 +71,7 @@ func (v Value) entryEnd(t tableLayout, i int) uint32 {
 	if i+1 == t.n {
 		return v.end - 1 // exclude the closing bracket
 	}
-	next, _ := v.slot(t.slots, i+1)
+	next, _ := v.readSlot(t.slots, i+1)
 	return uint32(next) - 1 // exclude the comma
 }
 
@@ -82,7 +82,7 @@ func (v Value) Entry(i int) (name, value Value) {
 		panic("BUG: jsondoc: entry out of range")
 	}
 	t := v.layout()
-	start, childTable := v.slot(t.slots, i)
+	start, childTable := v.readSlot(t.slots, i)
 	value = Value{doc: v.doc, start: uint32(start), end: v.entryEnd(t, i), table: uint32(childTable)}
 	if v.doc[v.start] == '{' {
 		name = Value{doc: v.doc, start: uint32(start), end: uint32(stringEnd(v.doc, start))}
@@ -119,13 +119,13 @@ func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 		name = string(appendEscaped(buf[:0], name))
 	}
 	if t.n > linearFieldsMax {
-		return v.search(t, name)
+		return v.binarySearch(t, name)
 	}
 	fp := fingerprintString(name)
 	for k := 0; k < t.n; k += 8 {
 		for m := v.doc.matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
 			i := k + bits.TrailingZeros64(m)/8
-			start, childTable := v.slot(t.slots, i)
+			start, childTable := v.readSlot(t.slots, i)
 			if v.doc.hasName(start, name) {
 				return fieldMatch{i, start + len(name) + 3, childTable}, true // skip two quotes and the colon
 			}
@@ -156,13 +156,13 @@ func (d Doc) hasName(start int, name string) bool {
 // binarySearch looks up name, which must be in canonical form, in an object with more than
 // linearFieldsMax fields. The table of such an object lists the field numbers in the order of their
 // names.
-func (v Value) search(t tableLayout, name string) (fieldMatch, bool) {
+func (v Value) binarySearch(t tableLayout, name string) (fieldMatch, bool) {
 	width := v.doc.width()
 	low, high := 0, t.n
 	for low < high {
 		mid := int(uint(low+high) / 2)
-		i := int(v.doc.offset(t.names+mid*width, width))
-		start, childTable := v.slot(t.slots, i)
+		i := int(v.doc.loadUint(t.names+mid*width, width))
+		start, childTable := v.readSlot(t.slots, i)
 		switch c := v.doc.compareName(start, name); {
 		case c == 0:
 			return fieldMatch{i, start + len(name) + 3, childTable}, true

@@ -218,7 +218,7 @@ func drawText(t *rapid.T) []byte {
 // drawn kinds 0 to 5 are scalars, 6 and 7 are arrays, and 8 and 9 are objects; a type with more
 // numbers is drawn more often.
 func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
-	dst = appendSpace(t, dst)
+	dst = appendRandomSpace(t, dst)
 	kindMax := 5
 	if depth > 0 {
 		kindMax = 9
@@ -238,17 +238,17 @@ func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 			}
 			dst = appendRandomValue(t, dst, depth-1)
 		}
-		dst = append(appendSpace(t, dst), ']')
+		dst = append(appendRandomSpace(t, dst), ']')
 	default:
-		dst = appendObject(t, dst, depth)
+		dst = appendRandomObject(t, dst, depth)
 	}
-	return appendSpace(t, dst)
+	return appendRandomSpace(t, dst)
 }
 
 // appendRandomObject appends an object with up to 12 random names. Some objects get 110 to 140 more
 // fields, so that their sizes fall on both sides of linearFieldsMax (128). All fields after the
 // twelfth have the value 0, to keep the text small.
-func appendObject(t *rapid.T, dst []byte, depth int) []byte {
+func appendRandomObject(t *rapid.T, dst []byte, depth int) []byte {
 	names := rapid.SliceOfNDistinct(rapid.Custom(drawString), 0, 12, rapid.ID).Draw(t, "names")
 	if rapid.IntRange(0, 9).Draw(t, "large") == 0 {
 		for i := range rapid.IntRange(110, 140).Draw(t, "more") {
@@ -260,18 +260,18 @@ func appendObject(t *rapid.T, dst []byte, depth int) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendRandomlyEscaped(t, appendSpace(t, dst), name)
-		dst = append(appendSpace(t, dst), ':')
+		dst = appendRandomlyEscaped(t, appendRandomSpace(t, dst), name)
+		dst = append(appendRandomSpace(t, dst), ':')
 		if i < 12 {
 			dst = appendRandomValue(t, dst, depth-1)
 		} else {
 			dst = append(dst, '0')
 		}
 	}
-	return append(appendSpace(t, dst), '}')
+	return append(appendRandomSpace(t, dst), '}')
 }
 
-func appendSpace(t *rapid.T, dst []byte) []byte {
+func appendRandomSpace(t *rapid.T, dst []byte) []byte {
 	return append(dst, rapid.SampledFrom([]string{"", "", "", "", " ", "\n\t ", "\r\n"}).Draw(t, "space")...)
 }
 

@@ -80,12 +80,12 @@ func needsEscape(s string) bool {
 	} else {
 		m = specialBytes(loadShortString64(s) | ' '*ones<<(8*n))
 	}
-	return m != 0 && hasEscape(s)
+	return m != 0 && needsEscapeSlow(s)
 }
 
 // needsEscapeSlow is the bytewise slow path of needsEscape. It is needed because specialBytes also
 // flags all non-ASCII bytes.
-func hasEscape(s string) bool {
+func needsEscapeSlow(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c == 0xED {
 			return true
@@ -164,7 +164,7 @@ func (p *Parser) sameName(slot, start, n, i int) bool {
 
 // A nameRef refers to the name of a field of a large object, for sorting.
 type nameRef struct {
-	start, n int32 // range in the canonical text, including both quotes
+	start, quotedBytes int32 // range in the canonical text, including both quotes
 	// field is the position of the field in its object, starting at 0.
 	field int32
 }
@@ -176,7 +176,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 	for k := base; k < p.top; k++ {
 		start := p.entryStart(p.slots[k])
 		n := stringEnd(p.buf, start) - start
-		p.names = append(p.names, nameRef{start: int32(start), n: int32(n), field: int32(k - base)})
+		p.names = append(p.names, nameRef{start: int32(start), quotedBytes: int32(n), field: int32(k - base)})
 	}
 	slices.SortFunc(p.names, func(a, b nameRef) int {
 		if c := bytes.Compare(p.nameBytes(a), p.nameBytes(b)); c != 0 {
@@ -196,7 +196,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 
 // nameBytes returns the name that ref refers to, with its closing quote but without its opening
 // quote.
-func (p *Parser) nameBytes(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
+func (p *Parser) nameBytes(ref nameRef) []byte { return p.buf[ref.start+1 : ref.start+ref.quotedBytes] }
 
 // stringEnd returns the offset after the closing quote of the canonical string that begins at
 // start.

@@ -21,7 +21,7 @@ func mustParse(t testing.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-func TestParse_KeepsCanonicalText(t *testing.T) {
+func TestParse_ProducesCanonicalText(t *testing.T) {
 	check := func(text, want string) {
 		t.Helper()
 		if got := string(mustParse(t, text).AppendJSON(nil)); got != want {
@@ -101,7 +101,7 @@ func TestParse_KeepsEveryCodePoint(t *testing.T) {
 	}
 }
 
-func TestParse_AcceptsDepth128(t *testing.T) {
+func TestParse_AcceptsDepthMaxAndRejectsDeeper(t *testing.T) {
 	for _, pair := range []string{"[]", "{}"} {
 		open, inner, end := pair[:1], "1", pair[1:]
 		if pair == "{}" {

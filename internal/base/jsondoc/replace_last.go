@@ -17,11 +17,11 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	if d[1] != 0 || value[1] != 0 || root.Kind() != Object || root.table == 0 || replacement.Kind() != Object || replacement.table == 0 {
 		return nil, false
 	}
-	rootFields, newFields := root.Len(), replacement.Len()
-	_, old := root.Entry(rootFields - 1)
-	textStart, table := headerFixedBytes+w, value[replacement.end:]
+	rootFieldCount, newFieldCount := root.Len(), replacement.Len()
+	_, old := root.Entry(rootFieldCount - 1)
+	textStart, newTable := headerFixedBytes+w, value[replacement.end:]
 	textBytes := int(old.start) - textStart + len(value.Text()) + len("}")
-	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || newFields > linearFieldsMax || len(table) != newFields*(w+1)+w+1 {
+	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || newFieldCount > linearFieldsMax || len(newTable) != newFieldCount*(w+1)+w+1 {
 		return nil, false
 	}
 	// The index of d consists of the tables of the earlier fields, the tables of the old value, and
@@ -30,33 +30,33 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	// replaces the old value's tables with the single table of the new value. That changes the
 	// distance from the root's table to each kept table by indexGrowth, so the root's slots are
 	// adjusted by that amount.
-	flag, slots, otherTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
-	for i := range rootFields - 1 {
-		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {
-			otherTablesEnd = len(d) - slot&^flag
+	flag, rootSlots, keptTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
+	for i := range rootFieldCount - 1 {
+		if slot := getUint(d, rootSlots+i*w, w); slot&flag != 0 {
+			keptTablesEnd = len(d) - slot&^flag
 		}
 	}
-	indexGrowth := len(table) - (slots - otherTablesEnd)
+	indexGrowth := len(newTable) - (rootSlots - keptTablesEnd)
 	if len(d)-int(root.end)+indexGrowth >= flag { // a table distance might not fit in a slot
 		return nil, false
 	}
 	out := make([]byte, 0, textStart+textBytes+len(d)-int(root.end)+indexGrowth)
 	out = appendUint(append(out, d[:headerFixedBytes]...), uint32(textBytes), w)
 	out = append(append(append(out, d[textStart:old.start]...), value.Text()...), '}')
-	out = append(out, d[root.end:otherTablesEnd]...)
-	for i := range newFields {
-		out = appendUint(out, uint32(getUint(table, i*w, w)+int(old.start)-textStart), w)
+	out = append(out, d[root.end:keptTablesEnd]...)
+	for i := range newFieldCount {
+		out = appendUint(out, uint32(getUint(newTable, i*w, w)+int(old.start)-textStart), w)
 	}
-	out = append(out, table[newFields*w:newFields*(w+1)]...)
-	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(newFields))
-	for i := range rootFields - 1 {
-		slot := getUint(d, slots+i*w, w)
+	out = append(out, newTable[newFieldCount*w:newFieldCount*(w+1)]...)
+	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(newFieldCount))
+	for i := range rootFieldCount - 1 {
+		slot := getUint(d, rootSlots+i*w, w)
 		if slot&flag != 0 {
 			slot += indexGrowth
 		}
 		out = appendUint(out, uint32(slot), w)
 	}
-	return append(out, d[slots+(rootFields-1)*w:]...), true
+	return append(out, d[rootSlots+(rootFieldCount-1)*w:]...), true
 }
 
 // entryOffset returns the text offset of the entry that contains v. v must have a table, and d must

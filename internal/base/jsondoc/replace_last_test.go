@@ -15,7 +15,7 @@ import (
 // ReplaceLast may decline, but if it succeeds, the result must be what Parse produces for the new
 // text.
 func TestReplaceLast_MatchesParse(t *testing.T) {
-	replaced := 0
+	successCount := 0
 	rapid.Check(t, func(t *rapid.T) {
 		prefix := "{"
 		for i := range rapid.SampledFrom([]int{0, 1, 2, 3, 40}).Draw(t, "fields") {
@@ -26,8 +26,8 @@ func TestReplaceLast_MatchesParse(t *testing.T) {
 			}
 		}
 		drawValue := func() string {
-			if known := rapid.SampledFrom([]string{"", `{"a":1}`, `{"a":"b","c":[],"d":null}`, `{"a":[{"b":1}],"c":2}`}).Draw(t, "value"); known != "" {
-				return known
+			if fixedValue := rapid.SampledFrom([]string{"", `{"a":1}`, `{"a":"b","c":[],"d":null}`, `{"a":[{"b":1}],"c":2}`}).Draw(t, "value"); fixedValue != "" {
+				return fixedValue
 			}
 			return string(drawText(t))
 		}
@@ -39,12 +39,12 @@ func TestReplaceLast_MatchesParse(t *testing.T) {
 			return // a random text may have a duplicate name
 		}
 		if got, ok := jsondoc.ReplaceLast(d, replacementDoc); ok {
-			if replaced++; !bytes.Equal(got, want) {
+			if successCount++; !bytes.Equal(got, want) {
 				t.Fatalf("got %q, want %q", got, want)
 			}
 		}
 	})
-	if replaced == 0 {
+	if successCount == 0 {
 		t.Error("ReplaceLast never succeeded")
 	}
 }

@@ -9,7 +9,7 @@ package jsondoc
 func (p *Parser) scan() error {
 	buf := p.buf
 	i := 0
-	object := false // the innermost open frame is an object
+	inObject := false // the innermost open frame is an object
 
 value:
 	switch c := buf[i]; c {
@@ -31,10 +31,10 @@ value:
 			i = k + 1
 			break
 		}
-		object = c == '{'
-		p.open(object)
+		inObject = c == '{'
+		p.open(inObject)
 		i = k
-		if object {
+		if inObject {
 			goto field
 		}
 		goto element
@@ -85,20 +85,20 @@ afterValue:
 		if buf[i] <= ' ' {
 			i = p.skipSpace(i)
 		}
-		if object {
+		if inObject {
 			goto field
 		}
 		goto element
 	case '}':
-		if !object {
+		if !inObject {
 			return p.unexpected(i, expectCommaOrBracket)
 		}
 	case ']':
-		if object {
+		if inObject {
 			return p.unexpected(i, expectCommaOrBrace)
 		}
 	default:
-		if object {
+		if inObject {
 			return p.unexpected(i, expectCommaOrBrace)
 		}
 		return p.unexpected(i, expectCommaOrBracket)
@@ -106,7 +106,7 @@ afterValue:
 	if err := p.close(i); err != nil {
 		return err
 	}
-	object = p.depth > 0 && p.frames[p.depth].object
+	inObject = p.depth > 0 && p.frames[p.depth].object
 	i++
 	goto afterValue
 

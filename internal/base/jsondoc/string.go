@@ -79,13 +79,13 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 	default:
 		return 0, p.escapeError(i, start)
 	}
-	p.replace(i, end, r)
+	p.replaceEscape(i, end, r)
 	return end, nil
 }
 
 // replaceEscape replaces the escape from offset i to end of the input with the canonical form of r,
 // the character that it encodes. The canonical form is never longer than the escape.
-func (p *Parser) replace(i, end int, r rune) {
+func (p *Parser) replaceEscape(i, end int, r rune) {
 	var form [8]byte
 	canonical := appendRune(form[:0], r)
 	p.compactTo(i)

@@ -82,11 +82,11 @@ func appendCount(dst []byte, n int) []byte {
 
 // entryStart returns the offset of an entry in the canonical text, given its element of p.slots. If
 // the element refers to a table, the offset is read from that table.
-func (p *Parser) entryStart(slot uint32) int {
-	if slot&tableMark == 0 {
-		return int(slot)
+func (p *Parser) entryStart(slotValue uint32) int {
+	if slotValue&tableMark == 0 {
+		return int(slotValue)
 	}
-	end := int(slot &^ tableMark)
+	end := int(slotValue &^ tableMark)
 	if p.index[end-1] == countLong {
 		return getUint(p.index, end-countLongBytes-p.width, p.width)
 	}

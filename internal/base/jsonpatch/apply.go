@@ -46,11 +46,11 @@ func (o *Operation) moveOrCopy(d jsondoc.Doc) (jsondoc.Doc, error) {
 	if slices.Equal(o.path, o.from) {
 		return d, nil
 	}
-	rest, err := o.remove(d, o.from)
+	withoutSource, err := o.remove(d, o.from)
 	if err != nil {
 		return nil, err
 	}
-	return o.add(rest, v.Raw())
+	return o.add(withoutSource, v.Raw())
 }
 
 func (o *Operation) remove(d jsondoc.Doc, path []string) (jsondoc.Doc, error) {
@@ -92,10 +92,10 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	if i == parent.Len() {
 		return jsondoc.Set(d, append(slices.Clone(parentPath), strconv.Itoa(i)), value)
 	}
-	start, _ := parent.Span()
-	at, _ := parent.At(i).Span()
+	arrayStart, _ := parent.Span()
+	elementStart, _ := parent.At(i).Span()
 	raw := parent.Raw()
-	return jsondoc.Set(d, parentPath, slices.Concat(raw[:at-start], value, []byte{','}, raw[at-start:]))
+	return jsondoc.Set(d, parentPath, slices.Concat(raw[:elementStart-arrayStart], value, []byte{','}, raw[elementStart-arrayStart:]))
 }
 
 // find returns the value at path, or an error if there is none.

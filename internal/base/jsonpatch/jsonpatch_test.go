@@ -75,7 +75,7 @@ func TestApply(t *testing.T) {
 	check(`{"a":1}`, `[{"op":"replace","path":"","value":{"b":2}}]`, `{"b":2}`)
 }
 
-func TestApply_RejectsInvalidPatches(t *testing.T) {
+func TestApply_ReportsFailedTestsAndInvalidPatches(t *testing.T) {
 	wantError := func(kind fault.Kind, wantSubstring, patch string) {
 		t.Helper()
 		got, err := apply(t, `{"foo":"bar","list":[1,2],"big":9007199254740993}`, patch)

@@ -62,6 +62,6 @@ func (f *heapFloor) adjust() {
 // The result is at least the default of 100, and is capped so that Go's own minimum heap size,
 // which grows with GOGC, does not exceed floorBytes. Setting GOGC stops the world, so the result is
 // a multiple of 100, which rarely changes.
-func gcPercent(floor, live uint64) int {
-	return 100 * int(max(1, min(floor/goFloorBytes, floor/max(live, 1)-min(1, floor/max(live, 1)))))
+func gcPercent(floorBytes, liveBytes uint64) int {
+	return 100 * int(max(1, min(floorBytes/goFloorBytes, floorBytes/max(liveBytes, 1)-min(1, floorBytes/max(liveBytes, 1)))))
 }

@@ -177,7 +177,7 @@ func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 // A mount describes a mounted cgroup hierarchy. subtree is the path of the cgroup that is mounted,
 // which mountinfo calls the root. point is the mount point, without the leading slash, as fs.FS
 // requires.
-type mount struct{ root, point string }
+type mount struct{ subtree, point string }
 
 // findMount finds the mount of cgroup v2, or of the v1 memory controller, in mountinfo. The fields
 // of a line (see proc(5)) are: ID, parent, device, root, mount point, options, optional fields up
@@ -190,7 +190,7 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 			continue
 		}
 		if v2 && right[0] == "cgroup2" || !v2 && right[0] == "cgroup" && hasWord(right[2], "memory") {
-			return mount{root: left[3], point: strings.TrimPrefix(left[4], "/")}, true
+			return mount{subtree: left[3], point: strings.TrimPrefix(left[4], "/")}, true
 		}
 	}
 	return mount{}, false
@@ -203,7 +203,7 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 // as /docker/abc. dirs therefore removes m.subtree from the start of groupPath. If groupPath is
 // outside that subtree, dirs returns only the mount point.
 func (m mount) dirs(groupPath string) []string {
-	relative, ok := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.root, "/"))
+	relative, ok := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.subtree, "/"))
 	if !ok || relative != "" && relative[0] != '/' {
 		relative = ""
 	}

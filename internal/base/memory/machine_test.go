@@ -153,7 +153,7 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 
 // The runtime's limit math.MaxInt64 means that none is set, and passing -1 only reads the limit.
 // The last call must not change it to 17 GiB, which is 85% of 20 GiB.
-func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
+func TestSetGCLimit_SetsLimitOnlyIfNoneIsSet(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
 	debug.SetMemoryLimit(math.MaxInt64)

@@ -46,7 +46,7 @@ func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
 	check([]int64{99, 600, 600, 399, 600, 600, 600}, "EeeLllN")
 }
 
-func TestPressureMonitor_RecordsChanges(t *testing.T) {
+func TestPressureMonitor_RetainsLast32Changes(t *testing.T) {
 	m := memory.NewPressureMonitor(400)
 	// Every fifth reading makes memory low, and the third reading after it makes it normal again.
 	// The last change is therefore at step 398.

@@ -21,24 +21,24 @@ type Profile struct {
 // NewProfile returns the profile for a memory limit. A limit of 0 selects the profile of a machine
 // with 64 GiB. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
 // space is the tighter constraint; only LowBytes still follows the real limit.
-func NewProfile(bytes int64) Profile { return newProfile(bytes, strconv.IntSize) }
+func NewProfile(limitBytes int64) Profile { return newProfile(limitBytes, strconv.IntSize) }
 
-func newProfile(bytes int64, wordBits int) Profile {
-	if bytes <= 0 {
-		bytes = 64 << 30
+func newProfile(limitBytes int64, wordBits int) Profile {
+	if limitBytes <= 0 {
+		limitBytes = 64 << 30
 	}
-	low := min(bytes/10, lowBytesMax)
+	low := min(limitBytes/10, lowBytesMax)
 	if wordBits == 32 {
-		bytes = min(bytes, 1<<30-1)
+		limitBytes = min(limitBytes, 1<<30-1)
 	}
 	return Profile{
-		FlushAboveBytes:   flushAboveBytes(bytes),
-		MaxUnflushedBytes: clamp(bytes/8, 32<<20, 1<<30),
-		PoolBytesMax:      clamp(bytes/64, 2<<20, 64<<20),
-		TxPageBytesMax:    clamp(bytes/16, 16<<20, 256<<20),
-		PulseBytes:        pulseBytes(bytes),
-		BatchBytesMax:     clamp(bytes/64, 2<<20, 16<<20),
-		DeliveryBytes:     clamp(bytes/16, 8<<20, 1<<30),
+		FlushAboveBytes:   flushAboveBytes(limitBytes),
+		MaxUnflushedBytes: clamp(limitBytes/8, 32<<20, 1<<30),
+		PoolBytesMax:      clamp(limitBytes/64, 2<<20, 64<<20),
+		TxPageBytesMax:    clamp(limitBytes/16, 16<<20, 256<<20),
+		PulseBytes:        pulseBytes(limitBytes),
+		BatchBytesMax:     clamp(limitBytes/64, 2<<20, 16<<20),
+		DeliveryBytes:     clamp(limitBytes/16, 8<<20, 1<<30),
 		LowBytes:          low,
 	}
 }
@@ -47,21 +47,21 @@ func newProfile(bytes int64, wordBits int) Profile {
 // and 4 GiB, and 1/64 of a larger limit, but at least 4 MiB and at most 256 MiB. The more changes
 // accumulate before a flush, the less often a hot page is written. The sizes leave enough memory
 // for four databases under load at the same time.
-func flushAboveBytes(bytes int64) int64 {
-	return max(clamp(bytes/32, 4<<20, 64<<20), clamp(bytes/64, 0, 256<<20))
+func flushAboveBytes(limitBytes int64) int64 {
+	return max(clamp(limitBytes/32, 4<<20, 64<<20), clamp(limitBytes/64, 0, 256<<20))
 }
 
 // pulseBytes returns Profile.PulseBytes, which starts at 16 MiB and doubles as the memory limit
 // passes 1, 4, 16 and 64 GiB.
-func pulseBytes(bytes int64) int64 {
+func pulseBytes(limitBytes int64) int64 {
 	switch {
-	case bytes < 1<<30:
+	case limitBytes < 1<<30:
 		return 16 << 20
-	case bytes <= 4<<30:
+	case limitBytes <= 4<<30:
 		return 32 << 20
-	case bytes <= 16<<30:
+	case limitBytes <= 16<<30:
 		return 64 << 20
-	case bytes <= 64<<30:
+	case limitBytes <= 64<<30:
 		return 128 << 20
 	}
 	return 256 << 20

@@ -51,12 +51,12 @@ type File struct {
 // ExplainedBytes returns the sum of all known resident parts, which should be close to
 // ResidentBytes. Any shortfall is off-heap memory that was not reported to NewReport.
 func (r Report) ExplainedBytes() int64 {
-	return r.knownAnonymous() - r.UntouchedBytes + r.DataResidentBytes + r.BinaryResidentBytes + r.OtherResidentBytes
+	return r.knownAnonymousBytes() - r.UntouchedBytes + r.DataResidentBytes + r.BinaryResidentBytes + r.OtherResidentBytes
 }
 
 // knownAnonymousBytes returns the sum of the parts that are not backed by a file, according to the
 // Go runtime and the caller of NewReport.
-func (r Report) knownAnonymous() int64 {
+func (r Report) knownAnonymousBytes() int64 {
 	return r.HeapInUseBytes + r.HeapIdleBytes + r.StackBytes + r.CollectorBytes + r.OffHeapBytes
 }
 
@@ -98,7 +98,7 @@ func NewReport(root fs.FS, dataDir string, offHeap int64) Report {
 	}
 	r.readMappings(readFile(root, "proc/self/smaps"), strings.TrimSuffix(dataDir, "/")+"/")
 	if r.ResidentBytes > 0 {
-		r.UntouchedBytes = max(0, r.knownAnonymous()-r.AnonymousBytes)
+		r.UntouchedBytes = max(0, r.knownAnonymousBytes()-r.AnonymousBytes)
 	}
 	return r
 }

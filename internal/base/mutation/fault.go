@@ -197,7 +197,7 @@ const (
 	AckUnreplicated Fault = "confirm-uncopied"
 	// the sender reports its own last etag as the position in the feed of each other replica,
 	// instead of how far it has received that feed
-	UseReplicaFeedPositions Fault = "hold-on-sender"
+	UseSenderEtagForReplicas Fault = "hold-on-sender"
 	// a sender with restricted access can attach any stored content by naming its hash
 	TrustHash Fault = "trust-hash"
 )

@@ -9,21 +9,21 @@ import (
 // describe. The one that begins with "$Format" is like the placeholder that archive.txt has in a
 // checkout.
 func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
-	const commit, revision = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
+	const timeAndHash, revision = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
 	for stamp, want := range map[string]string{
-		commit + "\n":                     "v0.0.0-" + revision,
-		commit + ",dirty":                 "v0.0.0-" + revision + "+dirty",
-		commit + "v1.2.3":                 "v1.2.3",
-		commit + "v1.2.3,dirty":           "v1.2.3+dirty",
-		commit + "v1.2.9-14-g83ada59":     "v1.2.10-0." + revision,
-		commit + "v1.2.3-rc.1":            "v1.2.3-rc.1",
-		commit + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + revision,
-		commit + "v7":                     "v0.0.0-" + revision,
+		timeAndHash + "\n":                     "v0.0.0-" + revision,
+		timeAndHash + ",dirty":                 "v0.0.0-" + revision + "+dirty",
+		timeAndHash + "v1.2.3":                 "v1.2.3",
+		timeAndHash + "v1.2.3,dirty":           "v1.2.3+dirty",
+		timeAndHash + "v1.2.9-14-g83ada59":     "v1.2.10-0." + revision,
+		timeAndHash + "v1.2.3-rc.1":            "v1.2.3-rc.1",
+		timeAndHash + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + revision,
+		timeAndHash + "v7":                     "v0.0.0-" + revision,
 		// an older git leaves the placeholder for git describe unexpanded
-		commit + "%(describe)":                "v0.0.0-" + revision,
-		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + revision,
-		"$Format:%ct,%H,%(describe:tags=1)$ ": "",
-		"":                                    "",
+		timeAndHash + "%(describe)":               "v0.0.0-" + revision,
+		timeAndHash + "%(describe:tags,match=v*)": "v0.0.0-" + revision,
+		"$Format:%ct,%H,%(describe:tags=1)$ ":     "",
+		"":                                        "",
 	} {
 		if got := fromStamp(stamp); got != want {
 			t.Errorf("fromStamp(%q) = %q, want %q", stamp, got, want)
@@ -38,11 +38,11 @@ func TestFromBuildInfo_FindsModule(t *testing.T) {
 			t.Errorf("fromBuildInfo = %q, want %q", got, want)
 		}
 	}
-	shop := debug.Module{Path: "example.com/shop", Version: "v9.0.0"}
+	embeddingProgram := debug.Module{Path: "example.com/shop", Version: "v9.0.0"}
 	check("v1.2.3", debug.Module{Path: module, Version: "v1.2.3"})
 	check("", debug.Module{Path: module, Version: "(devel)"})
-	check("v1.2.3", shop, &debug.Module{Path: module, Version: "v1.2.3"})
-	check("v1.2.4", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.2.4"}})
-	check("", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "../rookery", Version: "(devel)"}})
-	check("", shop)
+	check("v1.2.3", embeddingProgram, &debug.Module{Path: module, Version: "v1.2.3"})
+	check("v1.2.4", embeddingProgram, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.2.4"}})
+	check("", embeddingProgram, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "../rookery", Version: "(devel)"}})
+	check("", embeddingProgram)
 }

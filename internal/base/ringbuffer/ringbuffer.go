@@ -41,13 +41,13 @@ func (l *Log[T]) Last() uint64 {
 // Since appends to dst up to limit elements whose sequence numbers are greater than lastRead,
 // oldest first. lost is the number of such elements that have already been evicted. For its next
 // call, a reader advances lastRead by lost plus the number of elements appended.
-func (l *Log[T]) Since(sequence uint64, limit int, dst []T) (list []T, lost uint64) {
+func (l *Log[T]) Since(lastRead uint64, limit int, dst []T) (list []T, lost uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if lastEvicted := l.last - uint64(len(l.ring)); sequence < lastEvicted {
-		sequence, lost = lastEvicted, lastEvicted-sequence
+	if lastEvicted := l.last - uint64(len(l.ring)); lastRead < lastEvicted {
+		lastRead, lost = lastEvicted, lastEvicted-lastRead
 	}
-	for i := sequence; i < l.last && i-sequence < uint64(limit); i++ {
+	for i := lastRead; i < l.last && i-lastRead < uint64(limit); i++ {
 		dst = append(dst, l.ring[i%uint64(l.capacity)])
 	}
 	return dst, lost

@@ -172,7 +172,7 @@ func TestKeys_RoundTripAndRejectTruncation(t *testing.T) {
 	})
 }
 
-func TestKinds_SortAsListed(t *testing.T) {
+func TestKinds_SortNullBoolNumberStringAndDecode(t *testing.T) {
 	ascending := [][]byte{
 		sortkey.AppendNull(nil), sortkey.AppendBool(nil, false), sortkey.AppendBool(nil, true),
 		sortkey.AppendFloat64(sortkey.AppendKind(nil, sortkey.Number), math.Inf(-1)),

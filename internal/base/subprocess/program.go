@@ -66,7 +66,7 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 	killWithChildren(cmd)
 	err := cmd.Run()
 	runErr := &Error{Path: p.Path, Stderr: stderr.text()}
-	_, exited := errors.AsType[*exec.ExitError](err)
+	_, isExitError := errors.AsType[*exec.ExitError](err)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		runErr.Reason = TimedOut
@@ -74,7 +74,7 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 		runErr.Reason = TooLong
 	case err == nil:
 		return out.bytes, nil
-	case exited, errors.Is(err, exec.ErrWaitDelay), ctx.Err() != nil:
+	case isExitError, errors.Is(err, exec.ErrWaitDelay), ctx.Err() != nil:
 		runErr.Reason, runErr.Err = Failed, err
 	default:
 		runErr.Reason, runErr.Err = CannotStart, err

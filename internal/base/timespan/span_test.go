@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-func TestSpan_RoundTripsThroughJSON(t *testing.T) {
+func TestSpan_DropsFractionInJSONRoundTrip(t *testing.T) {
 	var span timespan.Span
 	if err := json.Unmarshal([]byte(`"2.03:04:05.678"`), &span); err != nil {
 		t.Fatal(err)

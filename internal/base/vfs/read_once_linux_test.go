@@ -15,8 +15,8 @@ import (
 func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	// The kernel caches pages in groups (folios). This is a multiple of the largest, so that no
 	// group spans both halves.
-	const half = 4 << 20
-	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
+	const halfBytes = 4 << 20
+	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*halfBytes/8)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -24,15 +24,15 @@ func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 		}
 	}
 	must(WriteFileDurable(OS(), name, want))
-	plain, err := os.Open(name)
+	cacheProbe, err := os.Open(name)
 	must(err)
-	defer plain.Close()
+	defer cacheProbe.Close()
 	cachedPages := func(from int64) int {
-		cached := make([]byte, half/os.Getpagesize())
-		must(mincore(int(plain.Fd()), from, os.Getpagesize(), cached))
+		cached := make([]byte, halfBytes/os.Getpagesize())
+		must(mincore(int(cacheProbe.Fd()), from, os.Getpagesize(), cached))
 		return len(cached) - bytes.Count(cached, []byte{0})
 	}
-	if must(unix.Fadvise(int(plain.Fd()), half, half, unix.FADV_DONTNEED)); cachedPages(half) > 0 {
+	if must(unix.Fadvise(int(cacheProbe.Fd()), halfBytes, halfBytes, unix.FADV_DONTNEED)); cachedPages(halfBytes) > 0 {
 		t.Skip("the file system keeps its files in memory")
 	}
 	f, err := OS().Open(name, ReadOnce)
@@ -42,8 +42,8 @@ func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	must(errors.Join(err, f.Close()))
 	// Only the second half, which was evicted before the read, is checked. The first half should
 	// still be cached, but the kernel may evict it at any time.
-	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
-		t.Errorf("contents equal = %t with %d newly cached pages, want true with 0", bytes.Equal(got, want), cachedPages(half))
+	if !bytes.Equal(got, want) || cachedPages(halfBytes) > 0 {
+		t.Errorf("contents equal = %t with %d newly cached pages, want true with 0", bytes.Equal(got, want), cachedPages(halfBytes))
 	}
 	t.Logf("%d previously cached pages are still cached", cachedPages(0))
 }

@@ -156,7 +156,7 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	local, remote := network.link(p, target)
+	local, remote := network.newConnPair(p, target)
 	select {
 	case target.conns <- remote:
 		return local, nil
@@ -168,7 +168,7 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // newConnPair creates a connection between the ports a and b, and returns its two ends.
-func (n *Network) link(a, b *port) (atA, atB *memConn) {
+func (n *Network) newConnPair(a, b *port) (atA, atB *memConn) {
 	aToB, bToA := newStream(), newStream()
 	shared := &connState{}
 	return &memConn{network: n, local: a, remote: b, in: bToA, out: aToB, shared: shared}, &memConn{network: n, local: b, remote: a, in: aToB, out: bToA, shared: shared}

@@ -19,8 +19,8 @@ const messageVersion = 1
 // digestEntryBytesMin and digestEntryBytesMax bound the encoded size of a digestEntry. An update
 // takes at least two more bytes, for its age and its length.
 const (
-	versionBytesMin = 8 + 1 + 1
-	versionBytesMax = 8 + 2*binary.MaxVarintLen64
+	digestEntryBytesMin = 8 + 1 + 1
+	digestEntryBytesMax = 8 + 2*binary.MaxVarintLen64
 )
 
 // version orders the statuses of one node.
@@ -60,9 +60,9 @@ type MessageError struct{ Reason string }
 func (e *MessageError) Error() string { return "message about peers: " + e.Reason }
 
 func (m *message) encode() []byte {
-	size := 16 + versionBytesMax*len(m.versions)
+	size := 16 + digestEntryBytesMax*len(m.versions)
 	for _, u := range m.updates {
-		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(u.payload)
+		size += digestEntryBytesMax + 2*binary.MaxVarintLen64 + len(u.payload)
 	}
 	b := make([]byte, 0, size)
 	b = append(b, messageVersion, 0)
@@ -97,10 +97,10 @@ func decodeMessage(b []byte) (m message, err error) {
 	}
 	r := reader{rest: b[2:]}
 	m.fullDigest = b[1] == 1
-	for n := r.count(versionBytesMin); n > 0 && !r.truncated; n-- {
+	for n := r.count(digestEntryBytesMin); n > 0 && !r.truncated; n-- {
 		m.versions = append(m.versions, r.digestEntry())
 	}
-	for n := r.count(versionBytesMin + 2); n > 0 && !r.truncated; n-- {
+	for n := r.count(digestEntryBytesMin + 2); n > 0 && !r.truncated; n-- {
 		u := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
 		if u.payload = r.take(r.count(1)); len(u.payload) > PayloadBytesMax {
 			return message{}, &MessageError{Reason: fmt.Sprintf("a text has %d bytes", len(u.payload))}

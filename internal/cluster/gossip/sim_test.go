@@ -18,7 +18,7 @@ type sim struct {
 	rand         *rand.Rand
 	now          time.Time
 	events       eventQueue
-	seq          int
+	lastEventSeq int
 	nodes        []*node
 	lossRate     float64
 	delayMax     time.Duration
@@ -28,18 +28,18 @@ type sim struct {
 // node is a simulated node. The payload that it publishes consists of its label, which tests change
 // in order to watch it spread, paddingBytes zero bytes, and an 8-byte sequence number.
 type node struct {
-	id          uint64
-	table       *gossip.Table // nil while the node is down
-	clockOffset time.Duration
-	status      string
-	padding     int
-	partition   int       // nodes in different partitions cannot reach each other
-	members     []uint64  // the members as this node knows them
-	lastRound   time.Time // when it last started a round
-	sentBytes   int
-	starts      int
-	published   uint64            // number of payloads published
-	latestSeen  map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+	id           uint64
+	table        *gossip.Table // nil while the node is down
+	clockOffset  time.Duration
+	label        string
+	paddingBytes int
+	partition    int       // nodes in different partitions cannot reach each other
+	members      []uint64  // the members as this node knows them
+	lastRound    time.Time // when it last started a round
+	sentBytes    int
+	starts       int
+	published    uint64            // number of payloads published
+	latestSeen   map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
 }
 
 type event struct {
@@ -75,7 +75,7 @@ func newSim(t *testing.T, seed uint64, count, paddingBytes int) *sim {
 		members = append(members, s.rand.Uint64())
 	}
 	for _, id := range members {
-		n := &node{id: id, members: members, status: "first", padding: paddingBytes}
+		n := &node{id: id, members: members, label: "first", paddingBytes: paddingBytes}
 		s.nodes = append(s.nodes, n)
 		s.start(n)
 	}
@@ -83,8 +83,8 @@ func newSim(t *testing.T, seed uint64, count, paddingBytes int) *sim {
 }
 
 func (s *sim) schedule(d time.Duration, run func()) {
-	s.seq++
-	heap.Push(&s.events, event{s.now.Add(d), s.seq, run})
+	s.lastEventSeq++
+	heap.Push(&s.events, event{s.now.Add(d), s.lastEventSeq, run})
 }
 
 // start starts a node, which then runs one round per second.
@@ -102,7 +102,7 @@ func (s *sim) runRound(n *node, incarnation int) {
 	}
 	n.sentBytes, n.lastRound = 0, s.now
 	n.published++
-	payload := binary.BigEndian.AppendUint64(append([]byte(n.status), make([]byte, n.padding)...), n.published)
+	payload := binary.BigEndian.AppendUint64(append([]byte(n.label), make([]byte, n.paddingBytes)...), n.published)
 	for _, m := range n.table.Round(s.now.Add(n.clockOffset), payload, n.members) {
 		s.post(n, m.To, m.Data)
 	}
@@ -187,13 +187,13 @@ func (s *sim) divergence() string {
 		}
 		statuses := map[uint64]string{}
 		for _, entry := range n.table.Statuses() {
-			statuses[entry.ID] = string(entry.Payload[:len(entry.Payload)-n.padding-8])
+			statuses[entry.ID] = string(entry.Payload[:len(entry.Payload)-n.paddingBytes-8])
 		}
 		for i, other := range s.nodes {
 			got, known := statuses[other.id]
 			delete(statuses, other.id)
-			if other.partition == n.partition && got != other.status {
-				return fmt.Sprintf("the known label of node %d is %q (status known: %t), want %q", i, got, known, other.status)
+			if other.partition == n.partition && got != other.label {
+				return fmt.Sprintf("the known label of node %d is %q (status known: %t), want %q", i, got, known, other.label)
 			}
 		}
 		if len(statuses) > 0 {
@@ -244,7 +244,7 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 		s := newSim(t, seed, 100, 500)
 		s.nodes[0].latestSeen = map[uint64]uint64{}
 		t.Log("converged after", s.roundsUntil(roundsMax, s.divergence), "rounds")
-		s.nodes[7].status = "changed"
+		s.nodes[7].label = "changed"
 		t.Log("a change reached all nodes after", s.roundsUntil(roundsMax, s.divergence), "rounds")
 
 		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
@@ -254,7 +254,7 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 		}
 		s.run(20 * round)
 		skewed := s.nodes[10]
-		skewed.clockOffset, skewed.status, s.nodes[11].status = -time.Hour, "back", "back"
+		skewed.clockOffset, skewed.label, s.nodes[11].label = -time.Hour, "back", "back"
 		s.start(skewed)
 		s.start(s.nodes[11])
 		s.roundsUntil(roundsMax, s.divergence)
@@ -264,9 +264,9 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 		// that are down publish nothing, so they keep their first label.
 		for i, n := range s.nodes {
 			n.partition = i % 2
-			n.status = fmt.Sprint("side ", n.partition)
+			n.label = fmt.Sprint("side ", n.partition)
 			if n.table == nil {
-				n.status = "first"
+				n.label = "first"
 			}
 		}
 		s.run(roundsMax * round)

@@ -124,7 +124,7 @@ func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error)
 		t.merge(now, u)
 	}
 	var reply message
-	var newer []missingStatus
+	var newerHere []missingStatus
 	for _, remote := range request.versions {
 		local := t.statuses[remote.id]
 		if remote.id == t.self {
@@ -139,13 +139,13 @@ func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error)
 				reply.versions = append(reply.versions, digestEntry{remote.id, local.version})
 			}
 		case local.isNewerThan(remote.version):
-			newer = append(newer, missingStatus{remote.id, local, versionGap(local.version, remote.version)})
+			newerHere = append(newerHere, missingStatus{remote.id, local, versionGap(local.version, remote.version)})
 		}
 	}
 	if request.fullDigest {
-		newer = append(newer, t.missingFromDigest(request.versions)...)
+		newerHere = append(newerHere, t.missingFromDigest(request.versions)...)
 	}
-	reply.updates = t.selectUpdates(now, newer)
+	reply.updates = t.selectUpdates(now, newerHere)
 	if len(reply.versions)+len(reply.updates) == 0 {
 		return nil, nil
 	}

@@ -232,7 +232,7 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 // the other members. For a while after a change of the group, lag finds nothing, because the
 // reports may predate that change.
 func (g *group) lag(tag string) (from string, missing int64) {
-	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
+	if !g.isHealthy(tag) || g.Now.Sub(g.GroupChangedAt[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
 		return "", 0
 	}
 	var hasLinkUp bool
@@ -276,13 +276,13 @@ func (g *group) isBehind(l gossip.Link) bool {
 // hasRelay reports whether the changes of the member source reach the member dest without delay
 // through a third member. The backlog of a slow direct link then does not mean that dest lacks
 // those changes.
-func (g *group) hasRelay(from, to string) bool {
+func (g *group) hasRelay(source, dest string) bool {
 	return slices.ContainsFunc(g.topology.Members, func(via string) bool {
-		first, ok := g.link(from, via)
+		first, ok := g.link(source, via)
 		if !ok || first.IsDown || g.isBehind(first) {
 			return false
 		}
-		second, ok := g.link(via, to)
+		second, ok := g.link(via, dest)
 		return ok && second.Relays
 	})
 }

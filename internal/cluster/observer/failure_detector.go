@@ -104,7 +104,7 @@ func (f *FailureDetector) grace(tag string) time.Duration {
 // tag. View also records when it first saw each failure of a database and each change of a group.
 func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record) View {
 	now := f.lastCheck
-	v := View{State: s, Now: now, LeaderFor: now.Sub(f.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
+	v := View{State: s, Now: now, LeaderFor: now.Sub(f.termStart), Nodes: map[string]Sample{}, GroupChangedAt: map[string]time.Time{}}
 	for _, node := range s.Nodes {
 		history, report := f.nodes[node.ID()], reports[node.Tag]
 		if history == nil {
@@ -127,7 +127,7 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 		if g.index != d.Topology.Stamp.Index { // use the local clock, because the stamp's time is from another node
 			g = groupStamp{index: d.Topology.Stamp.Index, at: now}
 		}
-		groups[d.ID], v.Changed[d.ID] = g, g.at
+		groups[d.ID], v.GroupChangedAt[d.ID] = g, g.at
 	}
 	f.groups = groups
 	return v

@@ -40,11 +40,11 @@ type Sample struct {
 
 // View holds the leader's knowledge of the cluster at one point in time.
 type View struct {
-	State     *state.State
-	Now       time.Time
-	LeaderFor time.Duration        // how long this node has been the leader
-	Nodes     map[string]Sample    // by tag
-	Changed   map[string]time.Time // time of each group's last change, by database ID; missing means long ago
+	State          *state.State
+	Now            time.Time
+	LeaderFor      time.Duration        // how long this node has been the leader
+	Nodes          map[string]Sample    // by tag
+	GroupChangedAt map[string]time.Time // time of each group's last change, by database ID; missing means long ago
 }
 
 // ReplicaStatus returns the status of d's replica on a node, given a recent report of that node. If

@@ -28,7 +28,7 @@ type proposalForwarder struct {
 
 // forwardReceiver is the leader's side of forwarding: its record of the proposals that followers
 // have forwarded in one term.
-type forwardedProposals struct {
+type forwardReceiver struct {
 	term uint64
 	next map[proposer]uint64 // the next expected sequence number
 }
@@ -136,9 +136,9 @@ func (l *Log) receiveForwarded(message []byte) error {
 // leader can take proposals now. Otherwise it drops the proposal, which its sender resends unless
 // it was a duplicate. It returns the number that is expected now.
 func (l *Log) acceptForwarded(msg forwardMessage) uint64 {
-	accepted := &l.forwarded
+	accepted := &l.forwardReceiver
 	if accepted.term != msg.term {
-		*accepted = forwardedProposals{term: msg.term, next: map[proposer]uint64{}}
+		*accepted = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
 	}
 	key := proposer{msg.from, msg.session}
 	if msg.seq == accepted.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {

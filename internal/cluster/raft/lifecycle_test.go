@@ -74,7 +74,7 @@ func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
 	for range 2 {
 		log.Propose(&raft.Proposal{Data: make([]byte, 99), OnAccepted: func(_ uint64, err error) { acceptErr = err }})
 	}
-	if !log.IsFull() {
+	if !log.HasBlockedProposal() {
 		t.Fatal("no proposal was held back")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -124,7 +124,7 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 // installed only later, when its staged values may have been dropped (see SnapshotSender). The
 // configuration change only serves to make diskFullMachine report a full disk.
 func TestInstallSnapshot_RefusesWhileTheDiskIsFull(t *testing.T) {
-	log := openSingleNode(t, &diskFullMachine{failures: 100}, nil)
+	log := openSingleNode(t, &diskFullMachine{failuresLeft: 100}, nil)
 	changeConf(t, log, raft.AddLearner, 2)
 	if err := log.InstallSnapshot(nil); !storage.IsDiskFull(err) {
 		t.Errorf("got %v, want a DiskFullError", err)

@@ -68,7 +68,7 @@ type Log struct {
 	confState       *raftpb.ConfState // configuration as of the last applied entry
 	applied         uint64
 	appliedTerm     uint64 // term of the last applied entry
-	checkpoint      uint64 // index of the latest snapshot
+	checkpointIndex uint64 // index of the latest snapshot
 	checkpointEvery uint64 // entries between snapshots
 	// a proposal that the leader holds back, because it has too many uncommitted entries or is
 	// transferring leadership
@@ -77,7 +77,7 @@ type Log struct {
 	confChangeTerm    uint64            // term of an unapplied configuration change that was proposed here, or 0
 	snapshotsInFlight map[uint64]uint64 // snapshot index, by Raft ID of the receiver
 	forwarder         proposalForwarder
-	forwarded         forwardedProposals
+	forwardReceiver   forwardReceiver
 	reads             readIndexTracker
 	lastStatus        Status
 	formerTerm        uint64 // term in which lastStatus.Former was the leader
@@ -127,7 +127,7 @@ func Open(o Options) (l *Log, err error) {
 		snapshotSender: o.SnapshotSender, onStatusChange: o.OnStatusChange, diskStalled: o.DiskStalled,
 		ticks: o.Ticks, logger: o.Logger,
 		confState: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(),
-		checkpoint: index, checkpointEvery: uint64(o.CheckpointEvery),
+		checkpointIndex: index, checkpointEvery: uint64(o.CheckpointEvery),
 		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},
 		inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
 	}
@@ -266,7 +266,7 @@ func (l *Log) Fail(err error) { l.err = err }
 
 // HasBlockedProposal reports whether a proposal is held back. If so, Propose must not be called
 // until ProcessReady has been able to append that proposal.
-func (l *Log) IsFull() bool { return l.blocked != nil }
+func (l *Log) HasBlockedProposal() bool { return l.blocked != nil }
 
 // ProcessReady does all the work that results from earlier calls: it saves, sends and applies until
 // the library has nothing more to do. Work that fails on a full disk is postponed (disk_full.go).
@@ -328,7 +328,7 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 			return err
 		}
 		incoming := proposals
-		if l.IsFull() {
+		if l.HasBlockedProposal() {
 			incoming = nil
 		}
 		select {
@@ -376,7 +376,7 @@ func (l *Log) receiveQueued(first []byte) {
 // proposeQueued processes the queued proposals, so that they share one durable write.
 func (l *Log) proposeQueued(proposals <-chan *Proposal) {
 	for range ProposalBatchMax {
-		if l.IsFull() {
+		if l.HasBlockedProposal() {
 			return
 		}
 		select {

@@ -20,14 +20,14 @@ import (
 // configuration change.
 type diskFullMachine struct {
 	listMachine
-	failures    int
-	confChanged chan struct{} // closed when a configuration change has been applied
+	failuresLeft int
+	confChanged  chan struct{} // closed when a configuration change has been applied
 }
 
 func (m *diskFullMachine) Apply(entries []raft.Entry) (bool, error) {
 	hasConfChange := slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.IsConfChange })
-	if hasConfChange && m.failures > 0 {
-		m.failures--
+	if hasConfChange && m.failuresLeft > 0 {
+		m.failuresLeft--
 		return false, &storage.DiskFullError{}
 	}
 	if hasConfChange && m.confChanged != nil {
@@ -42,7 +42,7 @@ func (m *diskFullMachine) Apply(entries []raft.Entry) (bool, error) {
 func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	bootstrap(t, store, 1, 1)
-	machine, ticks := &diskFullMachine{failures: 3, confChanged: make(chan struct{})}, make(chan time.Time)
+	machine, ticks := &diskFullMachine{failuresLeft: 3, confChanged: make(chan struct{})}, make(chan time.Time)
 	confChanged := machine.confChanged
 	log, err := raft.Open(raft.Options{Store: store, Machine: machine, Logger: slog.New(slog.DiscardHandler), Ticks: ticks})
 	if err != nil {
@@ -71,7 +71,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	if err := <-runErr; err != nil {
 		t.Fatal(err)
 	}
-	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.failures != 0 {
+	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.failuresLeft != 0 {
 		t.Errorf("learners %v, want 2 and 3, after Apply has failed three times", got)
 	}
 }
@@ -111,7 +111,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	leader, others := s.leader()
 	others[0].partitioned, others[1].partitioned = true, true
 	accepted := 0
-	for i := 0; !leader.log.IsFull(); i++ {
+	for i := 0; !leader.log.HasBlockedProposal(); i++ {
 		if i == 10 {
 			t.Fatal("the leader accepted all proposals")
 		}
@@ -131,7 +131,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 		s.processReady(leader)
 		s.deliverAll()
 	}
-	if leader.log.IsFull() || accepted != before+1 || len(leader.machine.Values) != accepted {
+	if leader.log.HasBlockedProposal() || accepted != before+1 || len(leader.machine.Values) != accepted {
 		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
 	}
 }
@@ -169,8 +169,8 @@ func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 // appliedData is the concatenated data of the entries that it has applied.
 type lowSpaceMachine struct {
 	listMachine
-	full    bool
-	applied string
+	full        bool
+	appliedData string
 }
 
 func (m *lowSpaceMachine) Apply(entries []raft.Entry) (bool, error) {
@@ -178,7 +178,7 @@ func (m *lowSpaceMachine) Apply(entries []raft.Entry) (bool, error) {
 		return false, &storage.DiskFullError{}
 	}
 	for _, e := range entries {
-		m.applied += string(e.Data)
+		m.appliedData += string(e.Data)
 	}
 	return m.listMachine.Apply(entries)
 }
@@ -205,15 +205,15 @@ func TestOpen_AppliesEntriesUntilDiskIsFull(t *testing.T) {
 	o.Machine = machine
 	log, err = raft.Open(o)
 	must(err)
-	if machine.applied != "small " {
-		t.Errorf("applied %q on the full disk, want only the small entry", machine.applied)
+	if machine.appliedData != "small " {
+		t.Errorf("applied %q on the full disk, want only the small entry", machine.appliedData)
 	}
 	machine.full = false
 	for range 100 {
 		log.Tick()
 		must(log.ProcessReady())
 	}
-	if machine.applied != "small large" || !log.IsLeader() {
-		t.Errorf("applied %q with free space again; is leader: %v; want both entries and true", machine.applied, log.IsLeader())
+	if machine.appliedData != "small large" || !log.IsLeader() {
+		t.Errorf("applied %q with free space again; is leader: %v; want both entries and true", machine.appliedData, log.IsLeader())
 	}
 }

@@ -14,9 +14,9 @@ type readIndexTracker struct {
 	queued   []func(index uint64) // reads that arrived after the current request was sent
 	inFlight []func(index uint64) // reads that the current request serves
 	// identifies the current request, as its ReadState.RequestCtx: session ID and attempt number
-	context  [16]byte
-	attempts uint64
-	ageTicks int // ticks since the current request was sent
+	requestID [16]byte
+	attempts  uint64
+	ageTicks  int // ticks since the current request was sent
 }
 
 // ReadIndex calls done with an index for a linearizable read: the log up to that index contains
@@ -50,9 +50,9 @@ func (l *Log) sendReadIndex() {
 		r.attempts++
 	}
 	r.ageTicks = 0
-	binary.BigEndian.PutUint64(r.context[:], l.forwarder.session)
-	binary.BigEndian.PutUint64(r.context[8:], r.attempts)
-	l.node.ReadIndex(append([]byte(nil), r.context[:]...))
+	binary.BigEndian.PutUint64(r.requestID[:], l.forwarder.session)
+	binary.BigEndian.PutUint64(r.requestID[8:], r.attempts)
+	l.node.ReadIndex(append([]byte(nil), r.requestID[:]...))
 }
 
 // retryRead sends a new request if the response is overdue, since requests and responses can be
@@ -70,7 +70,7 @@ func (l *Log) retryRead() {
 func (l *Log) completeReads(states []raft.ReadState) {
 	r := &l.reads
 	for _, s := range states {
-		if string(s.RequestCtx) != string(r.context[:]) {
+		if string(s.RequestCtx) != string(r.requestID[:]) {
 			continue
 		}
 		callbacks := r.inFlight

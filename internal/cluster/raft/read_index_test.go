@@ -63,13 +63,13 @@ func TestReadIndex_IgnoresLateAcks(t *testing.T) {
 	if !oldLeader.log.IsLeader() || s.publishedIndex == published {
 		t.Fatal("test setup failed: the old leader was not replaced, or has stepped down")
 	}
-	before := s.reads
+	before := s.completedReads
 	s.read(oldLeader)
 	s.processReady(oldLeader)
 	deliver(request) // a duplicate of the request
 	deliver(lateAck)
 	s.runWithoutFaults(60)
-	if s.reads != before+1 {
-		t.Errorf("the last read completed %d times, want 1", s.reads-before)
+	if s.completedReads != before+1 {
+		t.Errorf("the last read completed %d times, want 1", s.completedReads-before)
 	}
 }

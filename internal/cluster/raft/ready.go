@@ -168,7 +168,7 @@ func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, erro
 // the last snapshot. Unless this node is the only voter, it keeps the latest entries, so that a
 // follower that lags a little needs no snapshot. A full disk only postpones the checkpoint.
 func (l *Log) takeCheckpoint() error {
-	if l.applied < l.checkpoint+l.checkpointEvery {
+	if l.applied < l.checkpointIndex+l.checkpointEvery {
 		return nil
 	}
 	compactTo := l.applied
@@ -188,7 +188,7 @@ func (l *Log) takeCheckpoint() error {
 		return nil
 	}
 	if err == nil {
-		l.checkpoint = l.applied
+		l.checkpointIndex = l.applied
 	}
 	return err
 }

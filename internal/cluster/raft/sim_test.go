@@ -92,13 +92,13 @@ type sim struct {
 	inFlight           []simMessage
 	delayed            []simMessage       // messages that arrive much later, some of them as duplicates
 	cutLinks           map[[2]uint64]bool // links that drop messages, as {from, to}
-	proposed           int
+	proposalCount      int
 	crashes            int
 	rejected           map[string]bool // values that were rejected, and must never be applied
 	diskFullRejections int             // how many of them were rejected on a full disk
 	publishedIndex     uint64          // the highest index that any node has published
-	reads              int
-	installs           int
+	completedReads     int
+	snapshotsReceived  int
 	faultsStopped      bool
 	tune               func(*raft.Options) // adjusts each member's options; may be nil
 	weights            []int               // relative frequency of each element of events
@@ -343,7 +343,7 @@ func (s *sim) receive(msg simMessage) {
 		to.log.Receive(msg.bytes)
 		return
 	}
-	s.installs++
+	s.snapshotsReceived++
 	err := to.log.InstallSnapshot(msg.bytes)
 	if _, full := errors.AsType[*storage.DiskFullError](err); err != nil && !full {
 		s.t.Fatal(err)
@@ -379,7 +379,7 @@ func (s *sim) changeMembers() {
 func (s *sim) read(m *member) {
 	published := s.publishedIndex
 	m.log.ReadIndex(func(index uint64) {
-		s.reads++
+		s.completedReads++
 		if index < published {
 			s.t.Errorf("ReadIndex on node %d = %d, want at least the published index %d", m.id, index, published)
 		}
@@ -405,8 +405,8 @@ func (s *sim) propose(m *member) {
 	if i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.IsLeader() }); i >= 0 && s.rand.IntN(4) > 0 {
 		m = s.members[i]
 	}
-	s.proposed++
-	value := fmt.Sprint("value ", s.proposed)
+	s.proposalCount++
+	value := fmt.Sprint("value ", s.proposalCount)
 	m.log.Propose(&raft.Proposal{Data: []byte(value), OnAccepted: func(_ uint64, err error) {
 		if err == nil {
 			m.pending = append(m.pending, value)
@@ -496,7 +496,7 @@ func (s *sim) leader() (*member, []*member) {
 
 // coverage counts the events that must have happened in at least one run. The spares are the nodes
 // that were not initial members (see newSim).
-type coverage struct{ acked, snapshots, reads, voters, removed, diskFullRejections int }
+type coverage struct{ acked, snapshots, reads, sparesVoting, sparesRemoved, diskFullRejections int }
 
 // runSimulation runs one simulation, adds its events to seen, and returns the hash of its trace.
 // Depending on the seed, the cluster has three members and two spares, five members, or one.
@@ -538,17 +538,17 @@ func runSimulation(t *testing.T, seed uint64, steps int, seen *coverage) string 
 	if distinct := slices.Compact(slices.Sorted(slices.Values(all))); len(distinct) != len(all) {
 		t.Errorf("%d values were committed, %d of them twice", len(all), len(all)-len(distinct))
 	}
-	seen.acked, seen.snapshots, seen.reads, seen.diskFullRejections = seen.acked+acked, seen.snapshots+s.installs, seen.reads+s.reads, seen.diskFullRejections+s.diskFullRejections
+	seen.acked, seen.snapshots, seen.reads, seen.diskFullRejections = seen.acked+acked, seen.snapshots+s.snapshotsReceived, seen.reads+s.completedReads, seen.diskFullRejections+s.diskFullRejections
 	for _, m := range s.members[size:] {
 		if slices.Contains(members.GetVoters(), m.id) {
-			seen.voters++
+			seen.sparesVoting++
 		}
 		if m.removed {
-			seen.removed++
+			seen.sparesRemoved++
 		}
 	}
-	t.Logf("%d proposed, %d acknowledged, %d committed, %d crashes, %d reads, %d snapshots, %s", s.proposed, acked,
-		len(all), s.crashes, s.reads, s.installs, members)
+	t.Logf("%d proposed, %d acknowledged, %d committed, %d crashes, %d reads, %d snapshots, %s", s.proposalCount, acked,
+		len(all), s.crashes, s.completedReads, s.snapshotsReceived, members)
 	return fmt.Sprintf("%x", s.trace.Sum(nil))
 }
 
@@ -573,7 +573,7 @@ func TestLog_StaysConsistentUnderFaults(t *testing.T) {
 			}
 		})
 	}
-	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.voters == 0 || seen.removed == 0 || seen.diskFullRejections == 0 {
+	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.sparesVoting == 0 || seen.sparesRemoved == 0 || seen.diskFullRejections == 0 {
 		t.Errorf("some event never happened: %+v", seen)
 	}
 }

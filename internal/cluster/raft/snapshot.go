@@ -98,7 +98,7 @@ func (l *Log) saveSnapshot(ready *raft.Ready) error {
 	if err != nil {
 		return err
 	}
-	l.confState, l.applied, l.appliedTerm, l.checkpoint = snap.GetMetadata().GetConfState(), index, term, index
+	l.confState, l.applied, l.appliedTerm, l.checkpointIndex = snap.GetMetadata().GetConfState(), index, term, index
 	l.machine.Publish()
 	return nil
 }

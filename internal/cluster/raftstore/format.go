@@ -17,13 +17,13 @@ const (
 
 // Keys of stateTree.
 const (
-	hardStateKey    = "hard-state" // term, vote, commit
-	compactedKey    = "compacted"  // index and term of the last compacted entry
-	metadataKey     = "snapshot-metadata"
-	dataKey         = "snapshot-data"
-	identityKey     = "identity" // an Identity, as JSON
-	refusalsKey     = "refusals" // Refusals, as JSON
-	incarnationsKey = "runs"     // the last Incarnation of each peer, as a JSON object by Raft ID
+	hardStateKey        = "hard-state" // term, vote, commit
+	compactedKey        = "compacted"  // index and term of the last compacted entry
+	snapshotMetadataKey = "snapshot-metadata"
+	snapshotDataKey     = "snapshot-data"
+	identityKey         = "identity" // an Identity, as JSON
+	refusalsKey         = "refusals" // Refusals, as JSON
+	incarnationsKey     = "runs"     // the last Incarnation of each peer, as a JSON object by Raft ID
 )
 
 // Layout of an entry, big endian:

@@ -14,7 +14,7 @@ import (
 func (s *Store) Snapshot() (*raftpb.Snapshot, error) {
 	snap := &raftpb.Snapshot{Metadata: proto.CloneOf(s.metadata)}
 	err := s.env.View(func(tx *storage.ReadTx) error {
-		b, ok, err := stateValue(tx, dataKey)
+		b, ok, err := stateValue(tx, snapshotDataKey)
 		if ok && len(b) > 0 {
 			snap.Data = append([]byte(nil), b...)
 		}
@@ -89,10 +89,10 @@ func (s *Store) putSnapshot(tx *storage.WriteTx, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := putState(tx, metadataKey, metadata); err != nil {
+	if err := putState(tx, snapshotMetadataKey, metadata); err != nil {
 		return err
 	}
-	return putState(tx, dataKey, data)
+	return putState(tx, snapshotDataKey, data)
 }
 
 func (s *Store) raiseCommit(tx *storage.WriteTx, index uint64) error {

@@ -89,7 +89,7 @@ func (s *Store) loadState(tx storage.Tx) error {
 	if err != nil {
 		return err
 	}
-	b, ok, err = stateValue(tx, metadataKey)
+	b, ok, err = stateValue(tx, snapshotMetadataKey)
 	if err == nil && ok {
 		s.metadata, err = decodeMetadata(b)
 	}

@@ -97,8 +97,8 @@ func (s *State) OnlyProgressSince(index uint64) bool {
 
 // SameOwnersAs reports whether each task has the same owner as in olderState, not counting tasks
 // that have themselves changed. It may report false when it does not know.
-func (s *State) SameOwnersAs(earlier *State) bool {
-	return s.ownersIndex == earlier.ownersIndex && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
+func (s *State) SameOwnersAs(olderState *State) bool {
+	return s.ownersIndex == olderState.ownersIndex && s.ClusterID == olderState.ClusterID && s.TopologyEtag == olderState.TopologyEtag
 }
 
 // applyCommand applies the command of e. The result may be s itself, and its index is not updated
@@ -265,7 +265,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 // returns those nodes. Otherwise it picks replicationFactor nodes, and at least one: first the node
 // with preferredTag, and then the nodes with the fewest replicas. Nodes that are away or draining
 // come last, even if preferred.
-func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]string, error) {
+func (s *State) chooseMembers(requested []string, replicationFactor int, preferredTag string) ([]string, error) {
 	for i, tag := range requested {
 		if _, ok := s.findNode(tag); !ok {
 			return nil, &NodeMissingError{Tag: tag}
@@ -277,10 +277,10 @@ func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]
 	if len(requested) > 0 {
 		return requested, nil
 	}
-	factor = max(factor, 1)
-	if factor > len(s.Nodes) {
+	replicationFactor = max(replicationFactor, 1)
+	if replicationFactor > len(s.Nodes) {
 		return nil, &InvalidCommandError{
-			Field: "replicationFactor", Reason: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", factor, len(s.Nodes)),
+			Field: "replicationFactor", Reason: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", replicationFactor, len(s.Nodes)),
 		}
 	}
 	replicaCounts := map[string]int{}
@@ -294,12 +294,12 @@ func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]
 		if c := cmp.Compare(boolToInt(a.IsAway() || a.Draining), boolToInt(b.IsAway() || b.Draining)); c != 0 {
 			return c
 		}
-		if (a.Tag == prefer) != (b.Tag == prefer) {
-			return cmp.Compare(boolToInt(b.Tag == prefer), boolToInt(a.Tag == prefer))
+		if (a.Tag == preferredTag) != (b.Tag == preferredTag) {
+			return cmp.Compare(boolToInt(b.Tag == preferredTag), boolToInt(a.Tag == preferredTag))
 		}
 		return cmp.Compare(replicaCounts[a.Tag], replicaCounts[b.Tag])
 	})
-	members := make([]string, factor)
+	members := make([]string, replicationFactor)
 	for i := range members {
 		members[i] = nodes[i].Tag
 	}
@@ -419,7 +419,7 @@ func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) 
 }
 
 func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error) {
-	if err := checkNames(cmd.Names); err != nil {
+	if err := checkNameCount(cmd.Names); err != nil {
 		return nil, nil, err
 	}
 	next, outcomes := s, make([]Outcome, 0, len(cmd.Names))
@@ -526,7 +526,7 @@ func (s *State) Find(name string) (*Database, error) {
 
 // findAll returns the named databases, without duplicates.
 func (s *State) findAll(names []string) ([]*Database, error) {
-	if err := checkNames(names); err != nil {
+	if err := checkNameCount(names); err != nil {
 		return nil, err
 	}
 	var list []*Database
@@ -542,7 +542,7 @@ func (s *State) findAll(names []string) ([]*Database, error) {
 	return list, nil
 }
 
-func checkNames(names []string) error {
+func checkNameCount(names []string) error {
 	if len(names) == 0 || len(names) > namesMax {
 		return &InvalidCommandError{Field: "DatabaseNames", Reason: fmt.Sprintf("has %d names; 1 to %d are possible", len(names), namesMax)}
 	}

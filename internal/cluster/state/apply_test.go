@@ -540,24 +540,24 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 // the last check request n was first applied two entries before the latest.
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
-	const n = 1024
+	const requestsMax = 1024
 	latest := singleNodeState(t)
 	apply := func(i int) state.Result {
 		next, r := state.Apply(latest, state.Entry{Index: latest.Index + 1, Command: url(i), RequestID: fmt.Sprint("r", i)})
 		latest = next
 		return r
 	}
-	for i := range n {
+	for i := range requestsMax {
 		apply(i)
 	}
 	if r := apply(0); r.Index != 2 { // still remembered
 		t.Errorf("index of the oldest request = %d, want 2", r.Index)
 	}
-	apply(n) // evicts the oldest request
+	apply(requestsMax) // evicts the oldest request
 	if r := apply(0); r.Index == 2 {
 		t.Error("the oldest request is still remembered beyond the limit")
 	}
-	if r := apply(n); r.Index != latest.Index-2 {
+	if r := apply(requestsMax); r.Index != latest.Index-2 {
 		t.Errorf("the newest request was forgotten: index %d", r.Index)
 	}
 }

@@ -147,14 +147,14 @@ func (d *Database) removeBackup(b Backup) {
 // withoutOpaqueTask returns d without the task called taskName in the opaque property propertyName,
 // which is a JSON array of task definitions that a client has put into the record. Such a
 // definition is only stored and never runs, so callers remove it when a real task takes its name.
-func (d *Database) withoutOpaqueTask(propertyName, name string) *Database {
+func (d *Database) withoutOpaqueTask(propertyName, taskName string) *Database {
 	var items []json.RawMessage
 	if json.Unmarshal(d.Field(propertyName), &items) != nil {
 		return d
 	}
 	remaining := slices.DeleteFunc(items, func(text json.RawMessage) bool {
 		var item struct{ Name string }
-		return json.Unmarshal(text, &item) == nil && strings.EqualFold(item.Name, name)
+		return json.Unmarshal(text, &item) == nil && strings.EqualFold(item.Name, taskName)
 	})
 	if len(remaining) == len(items) {
 		return d

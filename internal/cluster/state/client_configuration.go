@@ -19,11 +19,11 @@ type ClientConfiguration struct {
 
 // newClientConfiguration parses configJSON, and makes etag its first property in place of any Etag
 // that it has. It returns nil if configJSON is empty or null.
-func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
-	if len(text) == 0 || string(text) == "null" {
+func newClientConfiguration(configJSON json.RawMessage, etag uint64) (*ClientConfiguration, error) {
+	if len(configJSON) == 0 || string(configJSON) == "null" {
 		return nil, nil
 	}
-	fields, err := parseObject(text)
+	fields, err := parseObject(configJSON)
 	if err != nil {
 		return nil, &InvalidCommandError{Field: "Client", Reason: err.Error()}
 	}
@@ -56,13 +56,13 @@ func (c *ClientConfiguration) Separator() byte {
 
 // updateClientConfiguration is newClientConfiguration for a configuration that replaces previous,
 // which may be nil. If the settings are unchanged, the result keeps the etag of previous.
-func updateClientConfiguration(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
+func updateClientConfiguration(previous *ClientConfiguration, configJSON json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if previous == nil {
-		return newClientConfiguration(text, etag)
+		return newClientConfiguration(configJSON, etag)
 	}
-	withOldEtag, err := newClientConfiguration(text, previous.Etag)
+	withOldEtag, err := newClientConfiguration(configJSON, previous.Etag)
 	if err != nil || withOldEtag == nil || bytes.Equal(withOldEtag.JSON, previous.JSON) {
 		return withOldEtag, err
 	}
-	return newClientConfiguration(text, etag)
+	return newClientConfiguration(configJSON, etag)
 }

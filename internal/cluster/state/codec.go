@@ -223,7 +223,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 		return nil, fmt.Errorf("database %q has the deletion %q", stored.Name, stored.Deletion)
 	}
 	opaque, err := parseObject(stored.Rest)
-	if err = cmp.Or(err, stored.Restore.check(), stored.checkTasks()); err != nil {
+	if err = cmp.Or(err, stored.Restore.check(), stored.sortAndCheckTasks()); err != nil {
 		return nil, fmt.Errorf("database %q: %w", stored.Name, err)
 	}
 	return &Database{
@@ -237,7 +237,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 
 // sortAndCheckTasks sorts the tasks and checks that the subscriptions are sorted, because binary
 // searches rely on both orders. Older builds stored tasks in the order in which they were created.
-func (stored *storedDatabase) checkTasks() error {
+func (stored *storedDatabase) sortAndCheckTasks() error {
 	if slices.Contains(stored.Tasks, nil) {
 		return errors.New("a task is null")
 	}

@@ -297,10 +297,10 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 // dropReplicas returns a copy of d in which the replicas on the nodes in nodeTags are leaving the
 // group. If hard is true, their files are to be erased. Each one stays in Topology.Leaving until
 // its node proposes ConfirmDeletion, and that command removes the database once no replica is left.
-func (d *Database) dropReplicas(e Entry, nodes []string, hard bool) *Database {
+func (d *Database) dropReplicas(e Entry, nodeTags []string, hard bool) *Database {
 	next := d.withNewStamp(e)
 	t := &next.Topology
-	match := func(tag string) bool { return slices.Contains(nodes, tag) }
+	match := func(tag string) bool { return slices.Contains(nodeTags, tag) }
 	for _, tag := range d.Topology.Nodes() {
 		if match(tag) {
 			t.Leaving = append(slices.Clip(t.Leaving), Leaving{Tag: tag, Hard: hard})

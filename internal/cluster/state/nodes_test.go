@@ -73,11 +73,11 @@ func TestCompareRecoveries(t *testing.T) {
 			t.Errorf("CompareRecoveries(%v, %v) = %v, want %v", a, b, got, want)
 		}
 	}
-	check(nil, nil, state.Same)
-	check([]string{"1"}, []string{"1"}, state.Same)
-	check(nil, []string{"1"}, state.Behind)
-	check([]string{"1"}, []string{"1", "2"}, state.Behind)
-	check([]string{"1", "2"}, []string{"1"}, state.Ahead)
-	check([]string{"1"}, []string{"2"}, state.Diverged)
-	check([]string{"1", "2"}, []string{"1", "3", "4"}, state.Diverged)
+	check(nil, nil, state.RecoveriesEqual)
+	check([]string{"1"}, []string{"1"}, state.RecoveriesEqual)
+	check(nil, []string{"1"}, state.RecoveriesBehind)
+	check([]string{"1"}, []string{"1", "2"}, state.RecoveriesBehind)
+	check([]string{"1", "2"}, []string{"1"}, state.RecoveriesAhead)
+	check([]string{"1"}, []string{"2"}, state.RecoveriesDiverged)
+	check([]string{"1", "2"}, []string{"1", "3", "4"}, state.RecoveriesDiverged)
 }

@@ -14,12 +14,12 @@ import (
 var warehouseConnection = state.ConnectionName{Type: "Sql", Name: "dw"}
 
 // putConnectionCmd returns the command that puts a connection string into the database "a".
-func putConnection(name state.ConnectionName, definition string) state.PutConnectionString {
+func putConnectionCmd(name state.ConnectionName, definition string) state.PutConnectionString {
 	return state.PutConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionString{ConnectionName: name, Definition: json.RawMessage(definition)}}
 }
 
 // putOngoingCmd returns the command that puts t into the database "a".
-func putOngoing(t state.OngoingTask) state.PutOngoingTask {
+func putOngoingCmd(t state.OngoingTask) state.PutOngoingTask {
 	return state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: t}
 }
 
@@ -64,18 +64,18 @@ func (f *fixture) wantOngoing(database, want string) {
 // deleted while the task uses it.
 func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	fx := newOngoingFixture(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
-	wantRejected[*state.ConnectionMissingError](t, fx.apply(putOngoing(newETLTask("old"))), fault.Invalid)
-	fx.mustApply(putConnection(warehouseConnection, `{}`))
-	key := fx.applyWithRequestID("r1", putOngoing(newETLTask("old"))).Index
-	if retried := fx.applyWithRequestID("r1", putOngoing(newETLTask("old"))); retried.Err != nil || retried.Index != key {
+	wantRejected[*state.ConnectionMissingError](t, fx.apply(putOngoingCmd(newETLTask("old"))), fault.Invalid)
+	fx.mustApply(putConnectionCmd(warehouseConnection, `{}`))
+	key := fx.applyWithRequestID("r1", putOngoingCmd(newETLTask("old"))).Index
+	if retried := fx.applyWithRequestID("r1", putOngoingCmd(newETLTask("old"))); retried.Err != nil || retried.Index != key {
 		t.Errorf("retried request = %+v, want the result of the first attempt", retried)
 	}
 	if got := string(fx.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
 		t.Errorf("opaque value in the record = %s, want it without the element that has the name in the command", got)
 	}
 	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
-	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoing(hub)), fault.Conflict)
-	wantRejected[*state.InvalidCommandError](t, fx.apply(putOngoing(newETLTask(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
+	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoingCmd(hub)), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, fx.apply(putOngoingCmd(newETLTask(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
 
 	etl := fx.database("a").Ongoing[0]
 	term := fx.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
@@ -84,8 +84,8 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	})
 	old := etl.Task()
 	etl.Name = "new"
-	id := fx.mustApply(putOngoing(etl)).Index
-	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoing(etl)), fault.Conflict)
+	id := fx.mustApply(putOngoingCmd(etl)).Index
+	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoingCmd(etl)), fault.Conflict)
 	d := fx.database("a")
 	if got, task := d.Ongoing[0], d.Task(etl.Task()); got.Key != key || got.ID != id || string(task.Progress) != "p" || task.Holder != "" {
 		t.Errorf("renamed task = %+v with state %+v, want the same key, a new ID, progress p and no holder", got, task)
@@ -107,20 +107,20 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	connection := state.ConnectionName{Type: "Raven", Name: "b"}
-	fx.mustApply(putConnection(connection, `{}`))
-	id := fx.mustApply(putOngoing(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: connection, Definition: json.RawMessage(`{}`)})).Index
+	fx.mustApply(putConnectionCmd(connection, `{}`))
+	id := fx.mustApply(putOngoingCmd(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: connection, Definition: json.RawMessage(`{}`)})).Index
 	wantEtag := func(etag uint64) {
 		t.Helper()
 		if d := fx.database("a"); d.OngoingEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
 			t.Errorf("got etag %d and ID %d, want %d and %d", d.OngoingEtag(d.Ongoing[0]), d.Ongoing[0].ID, etag, id)
 		}
 	}
-	fx.mustApply(putOngoing(fx.database("a").Ongoing[0]))
-	fx.mustApply(putConnection(connection, `{}`))
+	fx.mustApply(putOngoingCmd(fx.database("a").Ongoing[0]))
+	fx.mustApply(putConnectionCmd(connection, `{}`))
 	wantEtag(id)
-	stale := putConnection(connection, `{"x":2}`)
+	stale := putConnectionCmd(connection, `{"x":2}`)
 	stale.String.Etag = fx.database("a").ConnectionStrings[0].Etag
-	wantEtag(fx.mustApply(putConnection(connection, `{"x":1}`)).Index)
+	wantEtag(fx.mustApply(putConnectionCmd(connection, `{"x":1}`)).Index)
 	// The stale put is rejected, because the secrets that it would inherit may be for another host.
 	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
@@ -131,13 +131,13 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 // take at most 128 KiB together.
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
-	fx.mustApply(putConnection(warehouseConnection, `{}`))
+	fx.mustApply(putConnectionCmd(warehouseConnection, `{}`))
 	etl := newETLTask("e")
 	putAndWantHistory := func(want string, definitions ...string) {
 		t.Helper()
 		for _, text := range definitions {
 			etl.Definition = json.RawMessage(fmt.Sprintf(`{"v":%q}`, text))
-			fx.mustApply(putOngoing(etl))
+			fx.mustApply(putOngoingCmd(etl))
 			etl = fx.database("a").Ongoing[0]
 		}
 		got := ""
@@ -158,8 +158,8 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 // DeleteConnectionString removes such an opaque one, too.
 func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
 	fx := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
-	fx.mustApply(putConnection(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
-	fx.mustApply(putConnection(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
+	fx.mustApply(putConnectionCmd(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
+	fx.mustApply(putConnectionCmd(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
 	for name, want := range map[string]string{
 		"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there",
 	} {
@@ -192,7 +192,7 @@ func TestServerWideReplication_AppliesToAllButExcluded(t *testing.T) {
 	copied := fx.database("a").Ongoing[0]
 	own := state.OngoingTask{Kind: state.RavenEtlKind, Name: "mine", ConnectionString: copied.ConnectionString, Definition: json.RawMessage(`{}`)}
 	for _, cmd := range []state.Command{
-		putOngoing(copied), putOngoing(own), putConnection(copied.ConnectionString, `{}`),
+		putOngoingCmd(copied), putOngoingCmd(own), putConnectionCmd(copied.ConnectionString, `{}`),
 		state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key},
 		state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: copied.ConnectionString},
 		state.ChangeTask{Name: "a", DatabaseID: id1, Task: copied.Task(), Paused: new(false)},

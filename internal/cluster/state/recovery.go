@@ -58,10 +58,10 @@ type RecoveryOrder uint8
 
 // The results of CompareRecoveries.
 const (
-	Same     RecoveryOrder = iota // the two nodes have the same history, and so still belong to the same cluster
-	Behind                        // the first node was left out of a recovery that the second took part in
-	Ahead                         // the second node was left out of a recovery that the first took part in
-	Diverged                      // each was recovered without the other
+	RecoveriesEqual    RecoveryOrder = iota // the two nodes have the same history, and so still belong to the same cluster
+	RecoveriesBehind                        // the first node was left out of a recovery that the second took part in
+	RecoveriesAhead                         // the second node was left out of a recovery that the first took part in
+	RecoveriesDiverged                      // each was recovered without the other
 )
 
 // CompareRecoveries compares the recovery histories a and b of two nodes (see State.Recoveries).
@@ -69,13 +69,13 @@ func CompareRecoveries(a, b []string) RecoveryOrder {
 	n := min(len(a), len(b))
 	switch {
 	case !slices.Equal(a[:n], b[:n]):
-		return Diverged
+		return RecoveriesDiverged
 	case len(a) < len(b):
-		return Behind
+		return RecoveriesBehind
 	case len(a) > len(b):
-		return Ahead
+		return RecoveriesAhead
 	}
-	return Same
+	return RecoveriesEqual
 }
 
 // withoutReplicas returns s without the replicas on the node with the given tag. A database that is

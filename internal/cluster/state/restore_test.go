@@ -43,7 +43,7 @@ func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
 }
 
-func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
+func TestRestore_SoftDeleteOfPartialRestoreBecomesHard(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.DeleteDatabases{Names: []string{"db"}})
 	for d := range fx.state.AllDatabases() {
@@ -55,7 +55,7 @@ func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
 
 func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 	fx := newRestoreFixture(t)
-	enabled, disabled, deleted := createSubscription("on", ""), createSubscription("off", ""), createSubscription("gone", "")
+	enabled, disabled, deleted := createSubscriptionCmd("on", ""), createSubscriptionCmd("off", ""), createSubscriptionCmd("gone", "")
 	disabled.Paused = true
 	fx.mustApply(enabled)
 	fx.mustApply(disabled)

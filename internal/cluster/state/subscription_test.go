@@ -22,7 +22,7 @@ func newSubscriptionFixture(t testing.TB) *fixture {
 
 // createSubscriptionCmd returns the command that creates a subscription in the database "db", with
 // start as its initial progress.
-func createSubscription(name, start string) state.CreateSubscription {
+func createSubscriptionCmd(name, start string) state.CreateSubscription {
 	return state.CreateSubscription{Name: "db", DatabaseID: id1, Subscription: state.Subscription{Name: name, Query: "from Orders"}, Progress: []byte(start)}
 }
 
@@ -56,8 +56,8 @@ func wantErrorType[E error](t *testing.T, r state.Result) {
 
 func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 	fx := newSubscriptionFixture(t)
-	id := fx.mustApply(createSubscription("Orders / 100% 🐦", "start")).Index
-	wantErrorType[*state.SubscriptionExistsError](t, fx.apply(createSubscription("orders / 100% 🐦", "")))
+	id := fx.mustApply(createSubscriptionCmd("Orders / 100% 🐦", "start")).Index
+	wantErrorType[*state.SubscriptionExistsError](t, fx.apply(createSubscriptionCmd("orders / 100% 🐦", "")))
 	def, task := fx.subscription("ORDERS / 100% 🐦")
 	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !fx.tryClaim(task) {
 		t.Fatalf("subscription %+v, task %+v; want a claimable task with progress start, and ID, etag and term %d", def, task, id)
@@ -72,7 +72,7 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 		t.Errorf("a deleted subscription has a task: %+v", fx.database("db").Tasks)
 	}
 
-	fx.mustApply(createSubscription(def.Name, ""))
+	fx.mustApply(createSubscriptionCmd(def.Name, ""))
 	if fx.trySave(claimed, "late") || fx.tryClaim(claimed) {
 		t.Error("the holder of the deleted subscription can change the new one")
 	}
@@ -83,8 +83,8 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 
 func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 	fx := newSubscriptionFixture(t)
-	fx.mustApply(createSubscription("other", ""))
-	fx.mustApply(createSubscription("a", "start"))
+	fx.mustApply(createSubscriptionCmd("other", ""))
+	fx.mustApply(createSubscriptionCmd("a", "start"))
 	first, task := fx.subscription("a")
 	fx.tryClaim(task)
 	_, claimed := fx.subscription("a")
@@ -125,8 +125,8 @@ func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 func TestSubscription_GeneratesUnusedName(t *testing.T) {
 	fx := newSubscriptionFixture(t)
 	next := fmt.Sprint(fx.state.Index + 2)
-	fx.mustApply(createSubscription(next, ""))
-	if got := fx.mustApply(createSubscription("", "")).Outcomes[0].Name; got != next+"-2" {
+	fx.mustApply(createSubscriptionCmd(next, ""))
+	if got := fx.mustApply(createSubscriptionCmd("", "")).Outcomes[0].Name; got != next+"-2" {
 		t.Errorf("generated name = %q, want the ID followed by -2", got)
 	}
 }
@@ -134,12 +134,12 @@ func TestSubscription_GeneratesUnusedName(t *testing.T) {
 func TestSubscriptions_SurviveRecordUpdateAndSnapshot(t *testing.T) {
 	fx := newSubscriptionFixture(t)
 	etag := fx.database("db").Etag
-	cmd := createSubscription("hook", "start")
+	cmd := createSubscriptionCmd("hook", "start")
 	cmd.Subscription.SubscriptionOptions = state.SubscriptionOptions{
 		Deletes: true, Retries: 3, RetryAfter: time.Minute, Webhook: &state.Webhook{URL: "https://example.com"},
 	}
 	fx.mustApply(cmd)
-	fx.mustApply(createSubscription("Before", "too"))
+	fx.mustApply(createSubscriptionCmd("Before", "too"))
 	want := fx.database("db")
 	fx.mustApply(state.UpdateDatabase{Name: "db", Expected: etag})
 	text := state.AppendState(nil, fx.state)
@@ -156,7 +156,7 @@ func TestSubscriptions_SurviveRecordUpdateAndSnapshot(t *testing.T) {
 func TestSubscription_CheckEnforcesLimits(t *testing.T) {
 	wantInvalidField := func(field string, change func(*state.Subscription)) {
 		t.Helper()
-		def := createSubscription("a", "").Subscription
+		def := createSubscriptionCmd("a", "").Subscription
 		change(&def)
 		if err, ok := errors.AsType[*state.InvalidCommandError](def.Check()); !ok || err.Field != field {
 			t.Errorf("Check() = %v, want an error for field %s", def.Check(), field)
@@ -176,7 +176,7 @@ func TestSubscription_CheckEnforcesLimits(t *testing.T) {
 
 func TestState_OnlyProgressSince(t *testing.T) {
 	fx := newSubscriptionFixture(t)
-	fx.mustApply(createSubscription("a", ""))
+	fx.mustApply(createSubscriptionCmd("a", ""))
 	_, task := fx.subscription("a")
 	fx.tryClaim(task)
 	claimed := fx.state.Index

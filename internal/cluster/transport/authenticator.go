@@ -34,7 +34,7 @@ func (e *Endpoint) verify(conn net.Conn) *RefusedError {
 	return refused
 }
 
-func (e *Endpoint) identify(conn net.Conn, peer Identity) *RefusedError {
+func (e *Endpoint) checkIdentity(conn net.Conn, peer Identity) *RefusedError {
 	if e.options.Authenticator == nil {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (e *Endpoint) CloseStaleConns() {
 	e.mu.Unlock()
 	for _, c := range conns {
 		if c.laneRaftID != 0 && c.laneRaftID != self ||
-			e.options.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
+			e.options.Authenticator != nil && (e.checkIdentity(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
 			_ = c.Close() // the next handshake reports the reason
 		}
 	}

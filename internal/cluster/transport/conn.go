@@ -95,7 +95,7 @@ func (c *Conn) ReceiveLimited(bytesMax int) (kind byte, body []byte, err error) 
 			c.buf = nil // do not retain the memory of one large message
 		}
 		kind, c.buf, err = readMessage(c.r, c.buf[:0], bytesMax)
-		if err != nil || kind != kindPing {
+		if err != nil || kind != kindKeepalive {
 			return kind, c.buf, err
 		}
 	}
@@ -109,7 +109,7 @@ func (c *Conn) Close() error { return c.closeOnce() }
 
 // keepAlive sends keepalives while the connection is idle, until it is closed.
 func (c *Conn) keepAlive() {
-	ticker := time.NewTicker(c.conn.timeout / pingsPerIdleTimeout)
+	ticker := time.NewTicker(c.conn.timeout / keepalivesPerIdleTimeout)
 	defer ticker.Stop()
 	for {
 		select {
@@ -125,7 +125,7 @@ func (c *Conn) keepAlive() {
 				c.writeMu.Unlock()
 			}
 		}
-		if err := c.ping(); err != nil {
+		if err := c.sendKeepaliveIfIdle(); err != nil {
 			_ = c.Close() // the next Send or Receive on the connection fails
 			return
 		}
@@ -140,7 +140,7 @@ func (c *Conn) isFromIncarnation(incarnation uint32) bool {
 
 // sendKeepaliveIfIdle sends a keepalive, unless something else has been written since the last
 // call.
-func (c *Conn) ping() error {
+func (c *Conn) sendKeepaliveIfIdle() error {
 	if !c.writeMu.TryLock() {
 		return nil // a write is in progress
 	}
@@ -149,7 +149,7 @@ func (c *Conn) ping() error {
 		c.wrote = false
 		return nil
 	}
-	if err := writeMessage(c.w, kindPing, nil); err != nil {
+	if err := writeMessage(c.w, kindKeepalive, nil); err != nil {
 		return err
 	}
 	return c.w.Flush()

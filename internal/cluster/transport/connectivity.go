@@ -37,7 +37,7 @@ func (e *Endpoint) recordRefusal(from string, err error) {
 func (p *peer) recordAttempt(now time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.state.Unreached, p.lastAttempt = err, now
+	p.state.AnyLaneErr, p.lastAttempt = err, now
 }
 
 // recordKeepalive records a keepalive from the peer. It clears PeerState.AnyLaneErr only if no lane
@@ -51,6 +51,6 @@ func (p *peer) recordKeepalive(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now.Sub(p.lastAttempt) > handshakeTimeout+2*redialBackoffMax {
-		p.state.Unreached = nil
+		p.state.AnyLaneErr = nil
 	}
 }

@@ -208,7 +208,7 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 	}
 	self := e.options.Self()
 	resp := handshakeResponse{Version: min(versionMax, req.VersionMax), From: self, Now: e.options.Now()}
-	refused := e.identify(conn, req.From)
+	refused := e.checkIdentity(conn, req.From)
 	if refused != nil {
 		resp.From = Identity{} // reveal nothing to unauthenticated peers
 	} else if refused = e.checkRequest(&req, self); refused == nil {
@@ -501,7 +501,7 @@ func (e *Endpoint) sendHandshake(
 	if refused := resp.check(self, req.To, address); refused != nil {
 		return resp, refused
 	}
-	if refused := cmp.Or(e.identify(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
+	if refused := cmp.Or(e.checkIdentity(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
 		return resp, refused
 	}
 	// Revoked credentials do not block an open service, because the leader uses one to notify a

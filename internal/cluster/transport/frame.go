@@ -25,7 +25,7 @@ const (
 
 	flagMore = 1
 
-	kindPing = 0
+	kindKeepalive = 0
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

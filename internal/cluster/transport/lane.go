@@ -50,7 +50,7 @@ type PeerState struct {
 	// AnyLaneErr is the error of the lane that last connected or failed, or nil if that lane
 	// connected. Unlike Err, it includes the Gossip lane, which may carry the only traffic between
 	// two followers. recordKeepalive clears an outdated error.
-	Unreached error
+	AnyLaneErr error
 }
 
 // IsDown reports whether the node is known to be unreachable. It is false before the first attempt
@@ -304,7 +304,7 @@ func (e *Endpoint) readKeepalives(l *lane, c *Conn) error {
 		if err != nil {
 			return err
 		}
-		if kind != kindPing {
+		if kind != kindKeepalive {
 			return invalidFrame("nothing was asked for")
 		}
 		l.updateState(func(s *PeerState) { s.LastReply = e.options.Now() })

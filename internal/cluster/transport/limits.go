@@ -31,7 +31,7 @@ const (
 	idleTimeoutMax = time.Hour
 	// keepalivesPerIdleTimeout is how often, per idle timeout, a connection checks whether it must
 	// send a keepalive.
-	pingsPerIdleTimeout = 3
+	keepalivesPerIdleTimeout = 3
 	// redialBackoffMin and redialBackoffMax bound the pause before a lane reconnects. The pause
 	// doubles after each failure.
 	redialBackoffMin = 50 * time.Millisecond

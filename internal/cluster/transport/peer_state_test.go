@@ -55,7 +55,7 @@ func startInMemory(t *testing.T, network *clustertest.Network, id uint64) (*tran
 func TestPeers_ForgetsStaleErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var network clustertest.Network
-		a, dialer := startInMemory(t, &network, 1)
+		a, networkOfA := startInMemory(t, &network, 1)
 		b, _ := startInMemory(t, &network, 2)
 		wantDown := func(when string, want bool) {
 			t.Helper()
@@ -65,17 +65,17 @@ func TestPeers_ForgetsStaleErrors(t *testing.T) {
 			}
 		}
 
-		dialer.failing.Store(true)
+		networkOfA.failing.Store(true)
 		a.Post(2, transport.Heartbeat, nil)
 		wantDown("after the Heartbeat lane has failed", true)
 
-		dialer.failing.Store(false)
+		networkOfA.failing.Store(false)
 		if err := b.Handshake(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
 		wantDown("after a handshake from the node", false)
 
-		dialer.failing.Store(true)
+		networkOfA.failing.Store(true)
 		a.Post(2, transport.Log, nil)
 		wantDown("after the idle Log lane has failed once", false)
 	})

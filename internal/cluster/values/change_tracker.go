@@ -30,7 +30,7 @@ func (c *changeTracker) reset(index uint64) {
 }
 
 // sendToRecorders passes a change of the database with the given ID to that database's Recorders.
-func (c *changeTracker) record(id string, change Change) {
+func (c *changeTracker) sendToRecorders(id string, change Change) {
 	c.mu.Lock()
 	c.lastRecorded = max(c.lastRecorded, change.Index)
 	recorders := c.recorders

@@ -131,7 +131,7 @@ func (w *Writer) purgeExchange(budget int) (int, error) {
 	if budget == 0 {
 		return 0, nil
 	}
-	for row, err := range w.table.AscendPrefix(w.tx, "", []byte(w.databaseID)) {
+	for row, err := range w.exchange.AscendPrefix(w.tx, "", []byte(w.databaseID)) {
 		if err != nil {
 			return 0, err
 		}
@@ -141,7 +141,7 @@ func (w *Writer) purgeExchange(budget int) (int, error) {
 		}
 	}
 	for _, key := range keys {
-		if _, err := w.table.Delete(w.tx, key); err != nil {
+		if _, err := w.exchange.Delete(w.tx, key); err != nil {
 			return 0, err
 		}
 	}

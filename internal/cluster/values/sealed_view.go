@@ -48,7 +48,7 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 
 // listSealedIdentities implements Identities for an encrypted database. It yields the names
 // decrypted, and in lower case.
-func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
+func (v *View) listSealedIdentities() iter.Seq2[Identity, error] {
 	sealedNames := func(yield func(string, error) bool) {
 		for identity, err := range v.storedIdentities() {
 			if !yield(identity.Name, err) {
@@ -60,7 +60,7 @@ func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 		for name, err := range v.sortedNames(sealedNames, "") {
 			identity := Identity{Name: name}
 			if err == nil {
-				identity, err = v.sealedIdentity(name)
+				identity, err = v.getSealedIdentity(name)
 			}
 			if !yield(identity, err) || err != nil {
 				return
@@ -71,7 +71,7 @@ func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 
 // getSealedIdentity returns the identity of an encrypted database that has the given plaintext
 // name. The identity must exist.
-func (v *View) sealedIdentity(name string) (Identity, error) {
+func (v *View) getSealedIdentity(name string) (Identity, error) {
 	s, err := v.sealer()
 	if err != nil {
 		return Identity{}, err

@@ -119,7 +119,7 @@ func (v *View) listStored(prefix string) iter.Seq2[CompareExchange, error] {
 // first error.
 func (v *View) Identities() iter.Seq2[Identity, error] {
 	if v.sealer != nil {
-		return v.sealedIdentities()
+		return v.listSealedIdentities()
 	}
 	return v.storedIdentities()
 }

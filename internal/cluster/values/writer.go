@@ -18,7 +18,7 @@ import (
 // the entries that are already applied.
 type Store struct {
 	env          *storage.Env
-	table        *table.Table // compare-exchange values
+	exchange     *table.Table // compare-exchange values
 	transactions *table.Table
 	applied      uint64 // index of the last entry that was applied to the store
 	hasDropped   bool   // values of deleted databases may remain
@@ -27,7 +27,7 @@ type Store struct {
 
 // Open opens the store in env, and loads its applied index. The caller keeps ownership of env.
 func Open(env *storage.Env) (*Store, error) {
-	s := &Store{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
+	s := &Store{env: env, exchange: newExchangeTable(), transactions: newTransactionTable()}
 	err := env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(droppedTree)
 		s.hasDropped = ok && view.Entries() > 0
@@ -92,7 +92,7 @@ type ExchangeOutcome struct {
 // Writer applies a batch of log entries to the store in one storage transaction.
 type Writer struct {
 	tx           *storage.WriteTx
-	table        *table.Table
+	exchange     *table.Table
 	transactions *table.Table
 	applied      uint64
 	databaseID   string          // ID of the current entry's database
@@ -108,7 +108,7 @@ func (s *Store) Begin() (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("begin a write of values: %w", err)
 	}
-	return &Writer{tx: tx, table: s.table, transactions: s.transactions, applied: s.applied, tracker: s.tracker}, nil
+	return &Writer{tx: tx, exchange: s.exchange, transactions: s.transactions, applied: s.applied, tracker: s.tracker}, nil
 }
 
 // Commit makes w's changes durable, together with its applied index.
@@ -160,7 +160,7 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 		return Result{Index: e.Index, Err: rejected}, err
 	}
 	if !w.change.isEmpty() {
-		w.tracker.record(w.databaseID, w.change)
+		w.tracker.sendToRecorders(w.databaseID, w.change)
 	}
 	return out.toResult(e.Index), w.recordRequest(e.RequestID, e.Index, out)
 }
@@ -259,7 +259,7 @@ func (w *Writer) recordRequest(id string, index uint64, out Outcome) error {
 
 // getExchange returns the compare-exchange value of key in the current database.
 func (w *Writer) getExchange(key string) (CompareExchange, bool, error) {
-	row, ok, err := w.table.Get(w.tx, valueKey(w.databaseID, key))
+	row, ok, err := w.exchange.Get(w.tx, valueKey(w.databaseID, key))
 	if err != nil || !ok {
 		return CompareExchange{}, false, err
 	}
@@ -298,7 +298,7 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 // other fields of c. If exists is true, old is the value that is being replaced.
 func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
 	key, ticks := valueKey(w.databaseID, name), expiryTicks(c.Expires)
-	if err := w.dropExpiry(key, old); err != nil {
+	if err := w.prepareExchangeChange(key, old); err != nil {
 		return err
 	}
 	if ticks != 0 {
@@ -313,7 +313,7 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 	}
 	value := CompareExchange{Key: name, Index: index, Value: c.Value, Expires: c.Expires}
 	w.change.Values = append(w.change.Values, value)
-	return w.table.Put(w.tx, [][]byte{
+	return w.exchange.Put(w.tx, [][]byte{
 		exchangeKeyField: key, exchangeNameField: []byte(name), exchangeIndexField: encodeNumber(index),
 		exchangeExpiresField: encodeNumber(ticks), exchangeValueField: c.Value,
 	})
@@ -322,7 +322,7 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 // prepareExchangeChange must precede every put or delete of a compare-exchange value. It marks the
 // database as changed in the tracker, and deletes the expiration entry of old, if it has one. key
 // is the storage key of the value.
-func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
+func (w *Writer) prepareExchangeChange(key []byte, old CompareExchange) error {
 	w.tracker.markChanged(w.databaseID, w.applied)
 	if old.Expires.IsZero() {
 		return nil
@@ -346,10 +346,10 @@ func (c DeleteCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, 
 
 func (w *Writer) deleteExchange(old CompareExchange) error {
 	key := valueKey(w.databaseID, old.Key)
-	if err := w.dropExpiry(key, old); err != nil {
+	if err := w.prepareExchangeChange(key, old); err != nil {
 		return err
 	}
-	if _, err := w.table.Delete(w.tx, key); err != nil {
+	if _, err := w.exchange.Delete(w.tx, key); err != nil {
 		return err
 	}
 	w.change.Values = append(w.change.Values, CompareExchange{Key: old.Key})

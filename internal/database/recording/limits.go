@@ -7,4 +7,4 @@ const BodyBytesMax = 1 << 29
 // initialReadBytes is the most memory that is allocated for a body before any of it has been read,
 // so that a forged length cannot force a large allocation. After that, the buffer at most doubles
 // with each read.
-const readAheadBytes = 64 << 10
+const initialReadBytes = 64 << 10

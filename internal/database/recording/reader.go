@@ -55,7 +55,7 @@ func (r *Reader) Next() (Entry, error) {
 func (r *Reader) fill(size int) error {
 	for len(r.buf) < size {
 		filled := len(r.buf)
-		r.buf = append(r.buf, make([]byte, min(size-filled, max(filled, readAheadBytes)))...)
+		r.buf = append(r.buf, make([]byte, min(size-filled, max(filled, initialReadBytes)))...)
 		n, err := io.ReadFull(r.src, r.buf[filled:])
 		if errors.Is(err, io.EOF) && filled+n > 0 || errors.Is(err, io.ErrUnexpectedEOF) {
 			return &TruncatedError{Bytes: filled + n}

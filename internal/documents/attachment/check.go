@@ -15,7 +15,7 @@ import (
 // revisionLists yields the attachment lists of all revisions, which also hold references. The
 // caller must check that the documents exist, and that the attachment list in each document's
 // metadata equals the result of Store.List.
-func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Seq[error] {
+func (s *Store) Check(tx storage.Tx, revisionLists iter.Seq2[[]byte, error]) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield, references: map[blob.Hash]int64{}}
 		for err := range s.rows.Check(tx) {
@@ -25,7 +25,7 @@ func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Se
 			c.report(err)
 		}
 		c.checkAttachments()
-		c.checkRevisions(revisions)
+		c.checkRevisions(revisionLists)
 		c.checkBlobs()
 	}
 }

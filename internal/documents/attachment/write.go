@@ -25,19 +25,19 @@ func CheckNames(name, contentType string) error {
 // checkString validates text, which is a name or a content type. label says which of the two it is,
 // for the error message. That message has the limit of 512 bytes built in, which is the value of
 // both NameBytesMax and ContentTypeBytesMax.
-func checkString(field, text string, bytesMax int) error {
+func checkString(label, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {
 	case len(text) > bytesMax:
 		return fault.Errorf(fault.TooLarge,
 			"%s of an attachment %q: it is longer than 512 bytes",
-			field, strings.ToValidUTF8(text[:shownBytesMax], "")+"…")
+			label, strings.ToValidUTF8(text[:shownBytesMax], "")+"…")
 	case !utf8.ValidString(text):
-		return fault.Errorf(fault.Invalid, "%s of an attachment %q: it is not UTF-8", field, text)
+		return fault.Errorf(fault.Invalid, "%s of an attachment %q: it is not UTF-8", label, text)
 	}
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] == 0x7f {
-			return fault.Errorf(fault.Invalid, "%s of an attachment %q: it has a control character", field, text)
+			return fault.Errorf(fault.Invalid, "%s of an attachment %q: it has a control character", label, text)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (m *modelTest) upload(t *rapid.T) {
 		n, err = m.store.Begin(tx)
 		must(t, err)
 	})
-	if _, known := m.uploads[n]; known || m.garbage[n] {
+	if _, active := m.uploads[n]; active || m.garbage[n] {
 		t.Fatalf("stream number %d was assigned twice", n)
 	}
 	index := 0
@@ -110,8 +110,8 @@ func (m *modelTest) finish(t *rapid.T) {
 	m.update(t, func(tx *storage.WriteTx) {
 		b, err := m.store.Finish(tx, n, h, int64(len(data)))
 		must(t, err)
-		model, known := m.blobs[h]
-		if known {
+		model, exists := m.blobs[h]
+		if exists {
 			m.garbage[n] = true
 		} else {
 			model = modelBlob{content: data, number: n}
@@ -319,7 +319,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 	}))
 }
 
-func TestHash_IsBase64OfFortyFourCharacters(t *testing.T) {
+func TestHash_RoundTripsAsBase64(t *testing.T) {
 	h := blob.Hash(sha256.Sum256(nil))
 	text := h.String()
 	if text != "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" { // the well-known SHA-256 of empty input

@@ -24,31 +24,31 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 				}
 			}
 		}
-		known, ok := s.checkBlobs(tx, yield)
-		if ok && s.checkUnreferenced(tx, known, yield) {
-			s.checkChunks(tx, known, yield)
+		streams, ok := s.checkBlobs(tx, yield)
+		if ok && s.checkUnreferenced(tx, streams, yield) {
+			s.checkChunks(tx, streams, yield)
 		}
 	}
 }
 
 // checkBlobs verifies every blob and returns their stream numbers. ok is false if yield has stopped
 // the iteration.
-func (s *Store) checkBlobs(tx storage.Tx, yield func(error) bool) (known map[Number]bool, ok bool) {
-	known = map[Number]bool{}
+func (s *Store) checkBlobs(tx storage.Tx, yield func(error) bool) (streams map[Number]bool, ok bool) {
+	streams = map[Number]bool{}
 	for row, err := range s.blobs.Ascend(tx, "", nil) {
 		if err != nil {
-			return known, true // the table's Check has reported the error
+			return streams, true // the table's Check has reported the error
 		}
 		b, err := decodeRow(&row)
 		if err == nil {
-			known[b.Number] = true
+			streams[b.Number] = true
 			err = s.checkContent(tx, b)
 		}
 		if err != nil && !yield(err) {
-			return known, false
+			return streams, false
 		}
 	}
-	return known, true
+	return streams, true
 }
 
 // checkContent verifies the hash and the length of one blob.
@@ -73,7 +73,7 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 // checkUnreferenced verifies the unreferenced streams and adds their numbers to streams, which
 // holds the stream numbers of all blobs on entry. It returns false if yield has stopped the
 // iteration.
-func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
+func (s *Store) checkUnreferenced(tx storage.Tx, streams map[Number]bool, yield func(error) bool) bool {
 	tree, ok := tx.Tree(unreferencedTree)
 	if !ok {
 		return true
@@ -87,10 +87,10 @@ func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield fu
 			continue
 		}
 		n := Number(binary.BigEndian.Uint64(c.Key()))
-		if known[n] && !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("number %d is a blob's too", n)}) {
+		if streams[n] && !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("number %d is a blob's too", n)}) {
 			return false
 		}
-		known[n] = true
+		streams[n] = true
 	}
 	if err := c.Err(); err != nil {
 		return yield(err)
@@ -100,13 +100,13 @@ func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield fu
 
 // checkChunks reports chunks whose stream number is not in streams. A valid key has 12 bytes: the
 // stream number and the chunk index.
-func (s *Store) checkChunks(tx storage.Tx, known map[Number]bool, yield func(error) bool) {
+func (s *Store) checkChunks(tx storage.Tx, streams map[Number]bool, yield func(error) bool) {
 	for row, err := range s.chunks.Ascend(tx, "", nil) {
 		if err != nil {
 			return
 		}
 		key := row.Field(blobrow.FieldChunkKey)
-		if len(key) == 12 && known[Number(binary.BigEndian.Uint64(key))] {
+		if len(key) == 12 && streams[Number(binary.BigEndian.Uint64(key))] {
 			continue
 		}
 		if !yield(&CorruptError{Where: chunksTable, Reason: fmt.Sprintf("chunk %x belongs to nothing", key)}) {

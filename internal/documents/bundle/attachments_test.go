@@ -153,7 +153,7 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 // IDs and attachment names are case-insensitive, and a revision keeps its attachments after the
 // document is deleted. The lookups that must find nothing use a wrong name, a wrong document, and
 // the revision from before the attachment.
-func TestRevisionAttachment(t *testing.T) {
+func TestRevisionAttachment_SurvivesDocumentDelete(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
 	var attached bundle.AttachResult

@@ -12,13 +12,13 @@ import (
 // Reading detects malformed consumer records. Check also detects impossible positions. A record is
 // the version byte, 1, followed by the position.
 func TestConsumers_DetectsCorruption(t *testing.T) {
-	position := func(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{1}, n) }
+	recordAt := func(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{1}, n) }
 	for name, c := range map[string]struct {
 		record   []byte
 		readable bool
 	}{
-		"short": {position(0)[:5], false}, "newer version": {append([]byte{2}, position(0)[1:]...), false},
-		"beyond the last etag": {position(7), true}, "negative": {position(1 << 63), true},
+		"short": {recordAt(0)[:5], false}, "newer version": {append([]byte{2}, recordAt(0)[1:]...), false},
+		"beyond the last etag": {recordAt(7), true}, "negative": {recordAt(1 << 63), true},
 	} {
 		env, store := openEnv(t, memfs.New(memfs.WithoutCrashes())), newStore(t)
 		must(t, env.Update(func(tx *storage.WriteTx) error {

@@ -15,7 +15,7 @@ import (
 
 // DocumentAndSeries returns the document ID and the name of the time series that the change belongs
 // to, both in lower case. series is empty for counters.
-func (c *Change) Owner() (id, series string) {
+func (c *Change) DocumentAndSeries() (id, series string) {
 	if c.Kind == Counters {
 		return string(bytes.TrimSuffix(c.Row.Field(countrow.FieldDocument), []byte{0})), ""
 	}

@@ -65,7 +65,7 @@ var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Se
 		return s.series.SegmentRows(tx, after)
 	},
 	DeletedRanges: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
-		return s.series.DeletedRows(tx, after)
+		return s.series.DeletedRangeRows(tx, after)
 	},
 	RemovedRevisions: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
 		return s.ChangeFeed().RemovedRevisionRows(tx, after)

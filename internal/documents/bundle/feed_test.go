@@ -96,7 +96,7 @@ func (f *feedReader) changeCounter(t *rapid.T) {
 	})
 }
 
-func (f *feedReader) attach(t *rapid.T) {
+func (f *feedReader) attachOrDetach(t *rapid.T) {
 	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		name := rapid.SampledFrom([]string{"x.png", "y.png"}).Draw(t, "name")
 		if rapid.IntRange(0, 2).Draw(t, "detach") == 0 {
@@ -219,7 +219,7 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach or detach": f.attach,
+			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach or detach": f.attachOrDetach,
 			"change series": f.changeSeries, "purge": f.purge, "read": f.readRandomBatch,
 		})
 		f.readBatch(t, 1e9)

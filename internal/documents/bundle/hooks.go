@@ -102,8 +102,8 @@ func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) er
 // caller takes this snapshot before it changes counters or time series, and passes it to
 // UpdateExtensionsFrom afterwards, so that the revision shows the earlier state.
 func (s *Store) extensionSnapshot(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
-	unsaved, err := s.NeedsRevision(tx, d)
-	if err != nil || !unsaved {
+	needsRevision, err := s.NeedsRevision(tx, d)
+	if err != nil || !needsRevision {
 		return nil, err
 	}
 	snapshot := &docstore.Extensions{}

@@ -58,7 +58,7 @@ func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vecto
 		return nil, err
 	}
 	vector := doc.ChangeVector
-	if etag, err := s.TentativeDelete(tx, id); err != nil {
+	if etag, err := s.TentativeDeleteEtag(tx, id); err != nil {
 		return nil, err
 	} else if etag != 0 {
 		tombstone, _, err := s.Tombstone(tx, id)

@@ -141,8 +141,8 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	converge(t, replicas)
 	a.removeRevisions(t, "a", 1)
 	a.delete(t, "b")
-	for _, row := range staleItems {
-		a.apply(t, row)
+	for _, item := range staleItems {
+		a.apply(t, item)
 	}
 	converge(t, replicas)
 	for _, r := range replicas {

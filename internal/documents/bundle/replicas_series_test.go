@@ -249,8 +249,8 @@ func TestReplicas_WriteIntoPurgedRange(t *testing.T) {
 	converge(t, replicas)
 	a.purge(t)
 	a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
-	for _, row := range a.feed(t, 0) {
-		b.apply(t, row)
+	for _, item := range a.feed(t, 0) {
+		b.apply(t, item)
 	}
 	if diff := cmp.Diff(map[string][]timeseries.Entry{"heartrate": {e}}, foldNames(b.series(t, id))); diff != "" {
 		t.Errorf("series on the replica that still has the deleted range (-want +got):\n%s", diff)

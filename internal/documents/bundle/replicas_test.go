@@ -279,8 +279,8 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	if got := a.counters(t, "users/1"); len(got) > 0 {
 		t.Errorf("a deleted document has the counters %v, want none", got)
 	}
-	for _, row := range staleItems {
-		a.apply(t, row) // a repeated delivery
+	for _, item := range staleItems {
+		a.apply(t, item) // a repeated delivery
 	}
 	converge(t, replicas)
 	a.put(t, "users/1")
@@ -315,16 +315,16 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	}
 	converge(t, replicas)
 	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	sent, document := vectors(a)
+	sentGroup, document := vectors(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
 		t.Error("want the items to change the replica the first time only")
 	}
-	if group, got := vectors(b); group != sent || got != document {
-		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", group, got, sent, document)
+	if group, got := vectors(b); group != sentGroup || got != document {
+		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", group, got, sentGroup, document)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	if got, _ := vectors(b); len(got) <= len(sent) {
+	if got, _ := vectors(b); len(got) <= len(sentGroup) {
 		t.Errorf("vector after a local write = %s, want the replicated entry and a local one", got)
 	}
 }

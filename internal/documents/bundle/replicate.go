@@ -136,11 +136,11 @@ func AppendItem(dst []byte, item *Item) []byte {
 		}
 		attachments, _ = json.Marshal(list) // encoding strings and integers cannot fail
 	}
-	numbers := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
-	numbers = docrow.AppendOrigin(numbers, item.Origin)
+	timeFlagsOrigin := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
+	timeFlagsOrigin = docrow.AppendOrigin(timeFlagsOrigin, item.Origin)
 	dst = append(dst, byte(item.Kind))
 	for _, field := range [...][]byte{
-		[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attachments, item.Row,
+		[]byte(item.ID), []byte(item.ChangeVector), timeFlagsOrigin, []byte(item.Collection), item.Data, attachments, item.Row,
 	} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 	}

@@ -160,7 +160,7 @@ func (w *seriesWrite) delete(r SeriesRange) {
 		return
 	}
 	out, err := w.store.series.Delete(w.tx, w.seriesID, r.From, r.To)
-	w.record(out, err, changes.Delete, r)
+	w.finishStep(out, err, changes.Delete, r)
 }
 
 // appendChecked appends entries from a client. For a rollup series it first checks that they have
@@ -175,14 +175,14 @@ func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
 func (w *seriesWrite) append(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Append(w.tx, w.seriesID, entries)
-		w.record(out, err, changes.Put, entriesRange(entries))
+		w.finishStep(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
 func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Increment(w.tx, w.seriesID, w.store.writerName(), entries)
-		w.record(out, err, changes.Put, entriesRange(entries))
+		w.finishStep(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
@@ -191,13 +191,13 @@ func (w *seriesWrite) increment(entries []timeseries.Entry) {
 func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Restore(w.tx, w.seriesID, entries)
-		w.record(out, err, changes.Put, entriesRange(entries))
+		w.finishStep(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
 // finishStep updates w with the result of one step. If the step changed the series, it records a
 // change event of the given type for the range r.
-func (w *seriesWrite) record(out seriesstore.WriteResult, err error, event changes.EventType, r SeriesRange) {
+func (w *seriesWrite) finishStep(out seriesstore.WriteResult, err error, event changes.EventType, r SeriesRange) {
 	if w.err = err; err != nil || !out.Changed {
 		return
 	}

@@ -48,7 +48,7 @@ func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
 	if c.Kind != Counters && c.Kind != DeletedRanges && c.Kind != RemovedRevisions {
 		return nil
 	}
-	deleteEtag, err := s.TentativeDelete(tx, c.DocumentID())
+	deleteEtag, err := s.TentativeDeleteEtag(tx, c.DocumentID())
 	if err != nil || deleteEtag == 0 || c.Etag < deleteEtag {
 		return err
 	}

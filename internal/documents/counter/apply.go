@@ -157,11 +157,11 @@ func (m *groupMerge) addOutcome(before, after entry) {
 
 // put stores entries as one group, or as several if they are too large for one. firstName is the
 // lowest name that they cover. Each group gets its own etag.
-func (m *groupMerge) put(first, entries []byte) error {
+func (m *groupMerge) put(firstName, entries []byte) error {
 	g := countrow.Group{Entries: entries}
 	if len(entries) > groupBytesMax {
 		if middle := g.Middle(); middle > 0 {
-			if err := m.put(first, entries[:middle]); err != nil {
+			if err := m.put(firstName, entries[:middle]); err != nil {
 				return err
 			}
 			e, _, _ := countrow.NextEntry(entries[middle:])
@@ -179,7 +179,7 @@ func (m *groupMerge) put(first, entries []byte) error {
 			return err
 		}
 	}
-	return w.putGroup(m.store, m.tx, first, w.version, entries)
+	return w.putGroup(m.store, m.tx, firstName, w.version, entries)
 }
 
 // mergeCounters merges two versions of a counter, and returns its name and parts. If only one

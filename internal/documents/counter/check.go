@@ -19,19 +19,19 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 				return
 			}
 		}
-		var document, last []byte // the document and the lower-case name of the previous counter
+		var document, previousName []byte // the document and the lower-case name of the previous counter
 		for row, err := range s.groups.Ascend(tx, "", nil) {
 			if err != nil {
 				return // the table's Check has reported the error
 			}
 			if !bytes.Equal(document, row.Field(countrow.FieldDocument)) {
-				document, last = bytes.Clone(row.Field(countrow.FieldDocument)), nil
+				document, previousName = bytes.Clone(row.Field(countrow.FieldDocument)), nil
 				if len(row.Field(countrow.FieldFirst)) > 0 && !yield(corruptError(document, "the first group is missing")) {
 					return
 				}
 			}
 			var reason string
-			if last, reason = s.checkGroup(&row, last, lastEtag); reason != "" && !yield(corruptError(document, reason)) {
+			if previousName, reason = s.checkGroup(&row, previousName, lastEtag); reason != "" && !yield(corruptError(document, reason)) {
 				return
 			}
 		}
@@ -41,31 +41,31 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 // checkGroup validates a group. previousName is the lower-case name of the last counter in the
 // document's previous group, or nil for its first group. checkGroup returns the last name in this
 // group, and a description of the problem or "".
-func (s *Store) checkGroup(row *table.Row, last []byte, lastEtag int64) ([]byte, string) {
+func (s *Store) checkGroup(row *table.Row, previousName []byte, lastEtag int64) ([]byte, string) {
 	if len(row.Field(countrow.FieldEtag)) != 8 {
-		return last, "a group without an etag"
+		return previousName, "a group without an etag"
 	}
 	if etag := rowEtag(row); etag < 1 || etag > lastEtag {
-		return last, fmt.Sprintf("a group has etag %d, the last one given is %d", etag, lastEtag)
+		return previousName, fmt.Sprintf("a group has etag %d, the last one given is %d", etag, lastEtag)
 	}
 	first := row.Field(countrow.FieldFirst)
-	if last != nil && bytes.Compare(last, first) >= 0 {
-		return last, "a counter is in the group before its own"
+	if previousName != nil && bytes.Compare(previousName, first) >= 0 {
+		return previousName, "a counter is in the group before its own"
 	}
 	count := 0
 	for c, err := range func(yield func(Counter, error) bool) { s.yieldCounters(row, yield) } {
 		if err != nil {
-			return last, "a group that cannot be read"
+			return previousName, "a group that cannot be read"
 		}
 		key := fold(nil, c.Name)
-		if bytes.Compare(key, first) < 0 || last != nil && bytes.Compare(key, last) <= 0 {
-			return last, fmt.Sprintf("the counter %q is out of order", c.Name)
+		if bytes.Compare(key, first) < 0 || previousName != nil && bytes.Compare(key, previousName) <= 0 {
+			return previousName, fmt.Sprintf("the counter %q is out of order", c.Name)
 		}
-		last = key
+		previousName = key
 		count++
 	}
 	if count == 0 {
-		return last, "a group without counters"
+		return previousName, "a group without counters"
 	}
-	return last, ""
+	return previousName, ""
 }

@@ -27,14 +27,14 @@ func TestStore_MatchesMap(t *testing.T) {
 		for _, d := range documents {
 			model[d] = map[string]int64{}
 		}
-		document := rapid.SampledFrom(documents)
-		name := rapid.Custom(func(t *rapid.T) string {
+		documentGen := rapid.SampledFrom(documents)
+		nameGen := rapid.Custom(func(t *rapid.T) string {
 			n := rapid.IntRange(0, 60).Draw(t, "name")
 			return fmt.Sprintf("%c%d%s", 'a'+n%3, n, strings.Repeat("-", n*3))
 		})
 		t.Repeat(map[string]func(*rapid.T){
 			"increment": func(t *rapid.T) {
-				d, n, v := document.Draw(t, "document"), name.Draw(t, "name"), rapid.Int64Range(-100, 100).Draw(t, "delta")
+				d, n, v := documentGen.Draw(t, "document"), nameGen.Draw(t, "name"), rapid.Int64Range(-100, 100).Draw(t, "delta")
 				_, existed := model[d][n]
 				model[d][n] += v
 				out := r.mustDo(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
@@ -50,15 +50,15 @@ func TestStore_MatchesMap(t *testing.T) {
 				})
 			},
 			"put many": func(t *rapid.T) {
-				d := document.Draw(t, "document")
+				d := documentGen.Draw(t, "document")
 				for range 40 {
-					n := name.Draw(t, "name")
+					n := nameGen.Draw(t, "name")
 					r.mustDo(t, d, counter.Op{Kind: counter.Put, Name: n, Value: 7})
 					model[d][n] = 7
 				}
 			},
 			"delete": func(t *rapid.T) {
-				d, n := document.Draw(t, "document"), name.Draw(t, "name")
+				d, n := documentGen.Draw(t, "document"), nameGen.Draw(t, "name")
 				_, existed := model[d][n]
 				if out := r.mustDo(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
 					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
@@ -66,7 +66,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				delete(model[d], n)
 			},
 			"drop": func(t *rapid.T) {
-				d := document.Draw(t, "document")
+				d := documentGen.Draw(t, "document")
 				if err := r.Update(func(tx *storage.WriteTx) error { return r.store.Drop(tx, []byte(d)) }); err != nil {
 					t.Fatal(err)
 				}

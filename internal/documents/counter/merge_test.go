@@ -42,7 +42,7 @@ func TestMerge_CountsEachAdditionOnce(t *testing.T) {
 			models[i] = modelCounter{added: map[int]int64{}, removed: map[int]bool{}}
 		}
 		additions := 0
-		var seen []counter.Parts
+		var states []counter.Parts
 		drawReplica := func(t *rapid.T) int { return rapid.IntRange(0, len(replicas)-1).Draw(t, "replica") }
 		remove := func(m modelCounter) {
 			for n := range m.added {
@@ -78,7 +78,7 @@ func TestMerge_CountsEachAdditionOnce(t *testing.T) {
 			"": func(t *rapid.T) {
 				for i, r := range replicas {
 					for _, c := range r.allWithDeleted(t, document) {
-						seen = append(seen, c.Parts)
+						states = append(states, c.Parts)
 					}
 					r.MustView(t, func(tx storage.Tx) {
 						c, ok, err := r.store.Get(tx, []byte(document), name)
@@ -89,8 +89,8 @@ func TestMerge_CountsEachAdditionOnce(t *testing.T) {
 				}
 			},
 		})
-		if len(seen) > 0 {
-			draw := rapid.SampledFrom(seen)
+		if len(states) > 0 {
+			draw := rapid.SampledFrom(states)
 			for range 20 {
 				wantMergeLaws(t, draw.Draw(t, "a"), draw.Draw(t, "b"), draw.Draw(t, "c"))
 			}

@@ -65,7 +65,7 @@ const verbApply = "Apply"
 // The errors are the same as for Put. Errors that reject the document are returned before anything
 // is written.
 func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyResult, error) {
-	w, vector, foldedVersions := s.startApply(tx, &in)
+	w, vector, mergedVersions := s.startApply(tx, &in)
 	decision := w.decide(in, vector, settled)
 	switch {
 	case w.err != nil || decision.result == ApplySkipped:
@@ -80,7 +80,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 		}
 		w.vector = vector.AppendText(w.vector[:0])
 		w.at, w.origin = in.At, in.Origin
-		if foldedVersions {
+		if mergedVersions {
 			decision.result, w.isMerged = ApplyMerged, true
 		}
 	default:
@@ -109,27 +109,27 @@ type ApplyPlan struct {
 
 // PlanApply returns what Apply would do, without writing anything.
 func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyPlan, error) {
-	w, vector, foldedVersions := s.startApply(tx, &in)
+	w, vector, mergedVersions := s.startApply(tx, &in)
 	decision := w.decide(in, vector, settled)
-	if foldedVersions && decision.result == ApplyStored {
+	if mergedVersions && decision.result == ApplyStored {
 		decision.result = ApplyMerged
 	}
 	return ApplyPlan{
-		Result: decision.result, Deleted: decision.deleted, LocalVector: decision.localVector, AddsConflict: decision.addsConflict, MergesVersions: foldedVersions,
+		Result: decision.result, Deleted: decision.deleted, LocalVector: decision.localVector, AddsConflict: decision.addsConflict, MergesVersions: mergedVersions,
 	}, w.finish()
 }
 
 // startApply validates in and loads the stored document. If mergedVersions is true, *in has been
 // replaced by the result of mergeSupersededVersions.
-func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, foldedVersions bool) {
-	w, vector = s.readIncoming(tx, in)
-	if *in, foldedVersions = w.foldVersions(*in, vector); foldedVersions {
-		w, vector = s.readIncoming(tx, in)
+func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, mergedVersions bool) {
+	w, vector = s.validateAndLoad(tx, in)
+	if *in, mergedVersions = w.mergeSupersededVersions(*in, vector); mergedVersions {
+		w, vector = s.validateAndLoad(tx, in)
 	}
-	return w, vector, foldedVersions
+	return w, vector, mergedVersions
 }
 
-func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
+func (s *Store) validateAndLoad(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
 	w := s.startWrite(tx, verbApply, Any())
 	if in.Data != nil {
 		w.parseInput(Put{ID: in.ID, Data: in.Data})
@@ -188,7 +188,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decisi
 	}
 	switch {
 	case w.conflicted && order != changevector.After && order != changevector.Equal:
-		if !w.compareVersions(vector).conflicts {
+		if !w.compareVersions(vector).addsConflict {
 			return applyDecision{}
 		}
 		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: decision.localVector}
@@ -267,7 +267,7 @@ func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
 // delete.
 func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachments []byte) error {
 	var mainVersion *table.Row
-	for row, err := range s.conflicts.AscendPrefix(tx, "", revisionKey(id)) {
+	for row, err := range s.conflicts.AscendPrefix(tx, "", rowKeyPrefix(id)) {
 		if err != nil {
 			return err
 		}
@@ -327,7 +327,7 @@ func (w *write) merge(in Incoming, decision *applyDecision) {
 	}
 }
 
-func clusterTxIndex(v changevector.Vector) (index int64) {
+func highestClusterTxIndex(v changevector.Vector) (index int64) {
 	for _, e := range v {
 		if e.Tag == ClusterTxTag {
 			index = max(index, e.Etag)

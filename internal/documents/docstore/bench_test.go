@@ -38,8 +38,8 @@ func putMany(b *testing.B, f *fixture, data jsondoc.Doc, n int) {
 }
 
 const (
-	benchDocuments = 20000
-	benchBatch     = 64
+	benchDocuments     = 20000
+	putsPerTransaction = 64
 )
 
 // benchPut measures puts, 64 per transaction. put returns the input of the ith one. The time
@@ -56,7 +56,7 @@ func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 			b.Fatal(err)
 		}
 		b.StartTimer()
-		for range benchBatch {
+		for range putsPerTransaction {
 			if _, err := f.store.Put(tx, put(i)); err != nil {
 				b.Fatal(err)
 			}
@@ -66,7 +66,7 @@ func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 		if err := tx.Commit(); err != nil {
 			b.Fatal(err)
 		}
-		if i%(64*benchBatch) == 0 {
+		if i%(64*putsPerTransaction) == 0 {
 			if err := f.Flush(); err != nil {
 				b.Fatal(err)
 			}

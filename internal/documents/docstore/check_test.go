@@ -57,9 +57,9 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 				t.Errorf("field %d: got %q, want %q", i, row.Field(i), want)
 			}
 		}
-		wantValue(t, tx, "collections", "users", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x01"+"\x00\x00\x00\x00\x00\x00\x00\x00"+
+		wantTreeValue(t, tx, "collections", "users", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x01"+"\x00\x00\x00\x00\x00\x00\x00\x00"+
 			string(binary.BigEndian.AppendUint64(nil, uint64(row.FieldBytes())))+"\x00\x00\x00\x00\x00\x00\x00\x00"+"Users")
-		wantValue(t, tx, "docstore", "state", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x01"+localVector("1"))
+		wantTreeValue(t, tx, "docstore", "state", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x01"+localVector("1"))
 	})
 	f.mustDelete("users/1")
 	f.MustView(t, func(tx storage.Tx) {
@@ -67,12 +67,12 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		if err != nil || !ok || row.Fields() != 8 || string(row.Field(3)) != localVector("2") {
 			t.Fatal(ok, err)
 		}
-		wantValue(t, tx, "collections", "users", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x00"+"\x00\x00\x00\x00\x00\x00\x00\x01"+
+		wantTreeValue(t, tx, "collections", "users", "\x01"+"\x00\x00\x00\x00\x00\x00\x00\x00"+"\x00\x00\x00\x00\x00\x00\x00\x01"+
 			"\x00\x00\x00\x00\x00\x00\x00\x00"+string(binary.BigEndian.AppendUint64(nil, uint64(row.FieldBytes())))+"Users")
 	})
 }
 
-func wantValue(t testing.TB, tx storage.Tx, name, key, want string) {
+func wantTreeValue(t testing.TB, tx storage.Tx, name, key, want string) {
 	t.Helper()
 	tree, ok := tx.Tree(name)
 	if !ok {

@@ -40,7 +40,7 @@ func BenchmarkCompression(b *testing.B) {
 	for i := range orders {
 		orders[i] = mustParse(b, strings.TrimSuffix(string(generator.Next()), "}")+`,"@metadata":{"@collection":"Orders"}}`)
 	}
-	texts := func(textBytes int) []jsondoc.Doc {
+	articles := func(textBytes int) []jsondoc.Doc {
 		docs := make([]jsondoc.Doc, 100)
 		for i := range docs {
 			docs[i] = newArticle(b, random, textBytes)
@@ -54,19 +54,19 @@ func BenchmarkCompression(b *testing.B) {
 	}{
 		{"orders=1KiB/plain", false, orders},
 		{"orders=1KiB/compressed", true, orders},
-		{"text=1KiB", false, texts(1 << 10)},
-		{"text=4KiB", false, texts(4 << 10)},
-		{"text=32KiB", false, texts(32 << 10)},
+		{"text=1KiB", false, articles(1 << 10)},
+		{"text=4KiB", false, articles(4 << 10)},
+		{"text=32KiB", false, articles(32 << 10)},
 	} {
 		b.Run(c.name, func(b *testing.B) { benchCompression(b, c.compress, c.docs) })
 	}
 }
 
-func benchCompression(b *testing.B, compress bool, docs []jsondoc.Doc) {
+func benchCompression(b *testing.B, useDictionary bool, docs []jsondoc.Doc) {
 	b.Helper()
 	f := newFixture(b)
 	defer f.MustClose(b)
-	f.compressed = compress
+	f.compressed = useDictionary
 	f.newStore(1)
 	id := func(i int) string { return fmt.Sprintf("docs/%d", i%len(docs)) }
 	for round := range 2 { // the second round uses the dictionary trained on the first
@@ -76,7 +76,7 @@ func benchCompression(b *testing.B, compress bool, docs []jsondoc.Doc) {
 				return err
 			})
 		}
-		if compress && round == 0 {
+		if useDictionary && round == 0 {
 			if n, err := f.compressor.Train(); n != 1 || err != nil {
 				b.Fatal(n, err)
 			}

@@ -68,12 +68,12 @@ func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 
 // addConflict completes the write that adds v. rel is the relation of v to the local versions.
 func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
-	if w.err != nil || !rel.conflicts {
+	if w.err != nil || !rel.addsConflict {
 		return false, w.finish()
 	}
 	w.dates = dates{}
 	w.moveToConflicts()
-	for _, etag := range rel.superseded {
+	for _, etag := range rel.replacedEtags {
 		w.dropVersion(etag)
 	}
 	flags, lists := v.Flags&^inheritedFlags|rel.flags, Extensions{}
@@ -94,8 +94,8 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 
 // versionRelation describes how a new version relates to the local ones.
 type versionRelation struct {
-	conflicts     bool
-	superseded    [][]byte // the etags of the stored versions that the new one replaces
+	addsConflict  bool
+	replacedEtags [][]byte // the etags of the stored versions that the new one replaces
 	flags         Flags    // the flags that the new version inherits from the replaced ones
 	inheritsLists bool     // a replaced version carried the document's extension lists, which the new one inherits
 }
@@ -110,7 +110,7 @@ func (w *write) compareVersions(incoming changevector.Vector) (rel versionRelati
 		local, err := changevector.Parse(string(w.oldVector))
 		w.err = err
 		order, _ := changevector.CompareStates(incoming, local)
-		return versionRelation{conflicts: err == nil && order == changevector.Conflict}
+		return versionRelation{addsConflict: err == nil && order == changevector.Conflict}
 	}
 	for row, err := range w.versions() {
 		var stored changevector.Vector
@@ -123,9 +123,9 @@ func (w *write) compareVersions(incoming changevector.Vector) (rel versionRelati
 		}
 		switch order, _ := changevector.CompareStates(incoming, stored); order {
 		case changevector.Conflict:
-			rel.conflicts = true
+			rel.addsConflict = true
 		case changevector.After:
-			rel.superseded = append(rel.superseded, bytes.Clone(row.Field(fieldEtag)))
+			rel.replacedEtags = append(rel.replacedEtags, bytes.Clone(row.Field(fieldEtag)))
 			flags, lists, _ := docrow.DecodeFlags(row.Field(fieldFlags))
 			rel.flags |= flags & HasRevisions
 			rel.inheritsLists = rel.inheritsLists || lists.Flags() != 0
@@ -209,7 +209,7 @@ func (w *write) versions() iter.Seq2[table.Row, error] {
 // loadConflict loads the conflicting versions of an ID that has neither a document nor a tombstone.
 // Usually no document is in conflict, and the tree of conflict counts does not even exist.
 func (w *write) loadConflict() error {
-	n, err := loadCount(w.tx, conflictCountsTree, w.key)
+	n, err := loadInt64(w.tx, conflictCountsTree, w.key)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -360,7 +360,7 @@ func (s *Store) checkConflict(tx storage.Tx, id string) error {
 	if _, ok := tx.Tree(conflictCountsTree); !ok { // the common case
 		return nil
 	}
-	n, err := loadCount(tx, conflictCountsTree, appendFolded(nil, id))
+	n, err := loadInt64(tx, conflictCountsTree, appendFolded(nil, id))
 	if err != nil || n == 0 {
 		return err
 	}

@@ -19,26 +19,26 @@ func (c *candidate) rank() rank { return newRank(&c.Incoming, collectionKey(c.Co
 // supersedes or that supersedes it (see rank.supersedes), so that no script or user is offered an
 // obsolete body. The result's change vector includes the vectors of the merged versions, so storing
 // the result replaces them. The bool reports whether any version was merged.
-func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
+func (w *write) mergeSupersededVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
 	if w.err != nil || !w.conflicted {
 		return in, false
 	}
 	stored := w.candidates()
-	if slices.ContainsFunc(stored, func(c candidate) bool { return hasWrites(c.vector, vector) }) {
+	if slices.ContainsFunc(stored, func(c candidate) bool { return includesWrites(c.vector, vector) }) {
 		return in, false
 	}
 	result := candidate{Incoming: in, vector: vector}
 	if in.Data != nil {
 		result.Collection = string(w.input.collectionName())
 	}
-	folded := false
+	merged := false
 	for i := 0; i < len(stored); i++ {
-		if result.fold(w.store, &stored[i]) {
-			folded = true
+		if result.mergeIfSuperseded(w.store, &stored[i]) {
+			merged = true
 			i = -1 // the merged vector may supersede a version that was examined before
 		}
 	}
-	return result.Incoming, folded
+	return result.Incoming, merged
 }
 
 // candidates returns copies of the stored conflicting versions.
@@ -62,7 +62,7 @@ func (w *write) candidates() (list []candidate) {
 
 // mergeIfSuperseded merges other into c, and reports true, if they are concurrent and either one
 // supersedes the other. c then has the body of the superseding version.
-func (c *candidate) fold(s *Store, other *candidate) bool {
+func (c *candidate) mergeIfSuperseded(s *Store, other *candidate) bool {
 	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
 		return false
 	}

@@ -9,7 +9,7 @@ import (
 // Versions yields the conflicting versions of a document in the order in which they were added. It
 // yields nothing if the document is not in conflict. The sequence ends at the first error.
 func (s *Store) Versions(tx storage.Tx, id string) iter.Seq2[Version, error] {
-	return s.decodeVersions(tx, s.conflicts.AscendPrefix(tx, "", revisionKey(id)))
+	return s.decodeVersions(tx, s.conflicts.AscendPrefix(tx, "", rowKeyPrefix(id)))
 }
 
 // VersionsSince yields all conflicting versions with etags above etag, oldest first. The sequence
@@ -20,8 +20,8 @@ func (s *Store) VersionsSince(tx storage.Tx, etag int64) iter.Seq2[Version, erro
 
 // DocumentsInConflict yields the versions of each document in conflict, in ID order, starting after
 // the given ID. The versions point into pages of tx. The sequence ends at the first error.
-func (s *Store) InConflict(tx storage.Tx, after string) iter.Seq2[[]Version, error] {
-	from := append(revisionKey(after), 0xff) // sorts after all etags
+func (s *Store) DocumentsInConflict(tx storage.Tx, after string) iter.Seq2[[]Version, error] {
+	from := append(rowKeyPrefix(after), 0xff) // sorts after all etags
 	if after == "" {
 		from = nil
 	}
@@ -97,7 +97,7 @@ func (s *Store) ByID(tx storage.Tx, after string) iter.Seq2[Document, error] {
 
 func (s *Store) mainVersions(tx storage.Tx, after string) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
-		for versions, err := range s.InConflict(tx, after) {
+		for versions, err := range s.DocumentsInConflict(tx, after) {
 			if err != nil {
 				yield(Document{}, err)
 				return

@@ -34,7 +34,7 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 	for n := 1; ; n++ {
 		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, s.syntheticID(n))
 		rel := w.compareVersions(vector)
-		if w.err != nil || rel.conflicts && rel.superseded == nil {
+		if w.err != nil || rel.addsConflict && rel.replacedEtags == nil {
 			v.ChangeVector = vector.String()
 			return w.addConflict(v, rel)
 		}

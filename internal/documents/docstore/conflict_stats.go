@@ -7,7 +7,7 @@ import (
 
 // ConflictRevisionStats returns the number and the total row size of the revisions that were saved
 // from conflicts. It scans all revisions, and aborts if checkCanceled returns an error.
-func (s *Store) ConflictRevisions(tx storage.Tx, checkCanceled func() error) (count, bytes int64, err error) {
+func (s *Store) ConflictRevisionStats(tx storage.Tx, checkCanceled func() error) (count, bytes int64, err error) {
 	for row, err := range s.revisions.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err == nil {
 			err = checkCanceled()

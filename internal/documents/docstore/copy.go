@@ -14,7 +14,7 @@ func CopyParts() []storage.Part {
 		storage.TreePart(storeTree),
 		newRevisionsTable().Part(), storage.TreePart(revisionCountsTree), storage.TreePart(revisionCollectionsTree),
 		storage.TreePart(deleteRevisionsTree),
-		newRemovedTable().Part(),
+		newRemovalRecordsTable().Part(),
 		newConflictsTable().Part(), storage.TreePart(conflictCountsTree),
 		storage.TreePart(schedules[Expiration].tree), storage.TreePart(schedules[Refresh].tree),
 	}...)

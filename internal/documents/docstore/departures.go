@@ -78,7 +78,7 @@ func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64)
 type departureCursor struct {
 	cursor btree.Cursor
 	prefix []byte
-	more   bool
+	valid  bool
 }
 
 // newDepartureCursor returns a cursor over a collection's departures after afterEtag, or nil if
@@ -89,8 +89,8 @@ func newDepartureCursor(tx storage.Tx, collection string, afterEtag int64) *depa
 		return nil
 	}
 	d := &departureCursor{cursor: tree.Cursor(), prefix: collectionKey(collection)}
-	d.more = d.cursor.Seek(etagKey(bytes.Clone(d.prefix), afterEtag+1))
-	if !d.more && d.cursor.Err() == nil || d.more && !bytes.HasPrefix(d.cursor.Key(), d.prefix) {
+	d.valid = d.cursor.Seek(etagKey(bytes.Clone(d.prefix), afterEtag+1))
+	if !d.valid && d.cursor.Err() == nil || d.valid && !bytes.HasPrefix(d.cursor.Key(), d.prefix) {
 		return nil
 	}
 	return d
@@ -99,10 +99,10 @@ func newDepartureCursor(tx storage.Tx, collection string, afterEtag int64) *depa
 // yieldBefore yields the departures below etag, or all of them if etag is negative. It returns
 // false if the iteration must stop.
 func (d *departureCursor) yieldBefore(etag int64, yield func(RemovedDocument, error) bool) bool {
-	for ; d.more; d.more = d.cursor.Next() {
+	for ; d.valid; d.valid = d.cursor.Next() {
 		k := d.cursor.Key()
 		if len(k) != len(d.prefix)+8 || !bytes.HasPrefix(k, d.prefix) {
-			d.more = false
+			d.valid = false
 			break
 		}
 		departureEtag := int64(binary.BigEndian.Uint64(k[len(d.prefix):]))

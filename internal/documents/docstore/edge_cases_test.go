@@ -26,28 +26,28 @@ func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	f.mustPut("users/1", userJSON)
 	f.mustPut("users/2", userJSON)
 	f.store = docstore.New(docstore.Options{
-		NodeTag: "B", DatabaseID: otherID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(1, 2)),
+		NodeTag: "B", DatabaseID: otherDatabaseID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(1, 2)),
 	})
-	if got, want := f.mustPut("users/1", userJSON).ChangeVector, localVector("1")+", B:3-"+otherID; got != want {
+	if got, want := f.mustPut("users/1", userJSON).ChangeVector, localVector("1")+", B:3-"+otherDatabaseID; got != want {
 		t.Errorf("put: got %q, want %q", got, want)
 	}
 	// The expected vector lists the same entries in a different order, and must still match.
-	if _, err := f.put("users/1", userJSON, docstore.At("B:3-"+otherID+", "+localVector("1"))); err != nil {
+	if _, err := f.put("users/1", userJSON, docstore.At("B:3-"+otherDatabaseID+", "+localVector("1"))); err != nil {
 		t.Error(err)
 	}
-	if got, want := f.mustDelete("users/2").ChangeVector, localVector("2")+", B:5-"+otherID; got != want {
+	if got, want := f.mustDelete("users/2").ChangeVector, localVector("2")+", B:5-"+otherDatabaseID; got != want {
 		t.Errorf("delete: got %q, want %q", got, want)
 	}
-	if got, want := f.mustPut("users/2", userJSON).ChangeVector, localVector("2")+", B:6-"+otherID; got != want {
+	if got, want := f.mustPut("users/2", userJSON).ChangeVector, localVector("2")+", B:6-"+otherDatabaseID; got != want {
 		t.Errorf("put over the tombstone: got %q, want %q", got, want)
 	}
-	if got, want := f.stats().ChangeVector, localVector("2")+", B:6-"+otherID; got != want {
+	if got, want := f.stats().ChangeVector, localVector("2")+", B:6-"+otherDatabaseID; got != want {
 		t.Errorf("database: got %q, want %q", got, want)
 	}
 }
 
 // Listing starts at the given etag plus one, which must not overflow for math.MaxInt64.
-func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
+func TestStore_ListsNothingAfterLargestPossibleEtag(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.mustPut("users/1", userJSON)

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	databaseID = "2ZYfAzcv8Ee+U/12oFmTJQ"
-	otherID    = "AAAAAzcv8Ee+U/12oFmTJQ"
+	databaseID      = "2ZYfAzcv8Ee+U/12oFmTJQ"
+	otherDatabaseID = "AAAAAzcv8Ee+U/12oFmTJQ"
 )
 
 // newBareStore returns a store without a fixture, for the methods that need no transaction.
-func newStore(now func() time.Time) *docstore.Store {
+func newBareStore(now func() time.Time) *docstore.Store {
 	return docstore.New(docstore.Options{NodeTag: "A", DatabaseID: databaseID, Now: now, Rand: rand.New(rand.NewPCG(1, 2))})
 }
 
@@ -38,7 +38,7 @@ func TestFold(t *testing.T) {
 	check("Ⱥ", "ⱥ")           // grows from two bytes to three
 }
 
-func TestFold_IsIdempotent(t *testing.T) {
+func TestFold_IsIdempotentAndGrowsByHalfAtMost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "s")
 		once := docstore.Fold(s)
@@ -54,12 +54,12 @@ func TestFold_IsIdempotent(t *testing.T) {
 // appendVector has a fast path that does not parse. Its result must equal the result of
 // changevector.Vector.With.
 func TestAppendVector_MatchesVectorWith(t *testing.T) {
-	store := newStore(time.Now)
+	store := newBareStore(time.Now)
 	rapid.Check(t, func(t *rapid.T) {
 		var v changevector.Vector
 		for range rapid.IntRange(0, 3).Draw(t, "entries") {
 			tag := rapid.SampledFrom([]string{"A", "B", "AB", "RAFT"}).Draw(t, "tag")
-			id := rapid.SampledFrom([]string{databaseID, otherID}).Draw(t, "id")
+			id := rapid.SampledFrom([]string{databaseID, otherDatabaseID}).Draw(t, "id")
 			v = v.With(tag, rapid.Int64Range(0, 1<<40).Draw(t, "etag"), id)
 		}
 		etag := rapid.Int64Range(1, 1<<40).Draw(t, "new etag")
@@ -71,7 +71,7 @@ func TestAppendVector_MatchesVectorWith(t *testing.T) {
 }
 
 func TestAppendVector_RejectsCorruptVector(t *testing.T) {
-	if got, err := newStore(time.Now).AppendVector("A:7-short", 8); err == nil {
+	if got, err := newBareStore(time.Now).AppendVector("A:7-short", 8); err == nil {
 		t.Errorf("got %q, want an error", got)
 	}
 }

@@ -37,17 +37,17 @@ func (w *write) isKnownExternalVersion(origin Origin, vector, localVector change
 		if !origin.IsZero() { // a change of the extension lists must not bring back a body that was deleted here
 			vector, _ = changevector.Parse(origin.Vector)
 		}
-		return err != nil || hasWrites(known, vector) && !mutation.Is(mutation.ResurrectPurged)
+		return err != nil || includesWrites(known, vector) && !mutation.Is(mutation.ResurrectPurged)
 	}
 	if !w.conflicted {
-		return hasWrites(localVector, vector)
+		return includesWrites(localVector, vector)
 	}
 	for row, err := range w.versions() {
 		var stored changevector.Vector
 		if err == nil {
 			stored, err = changevector.Parse(string(row.Field(fieldVector)))
 		}
-		if w.err = err; err != nil || hasWrites(stored, vector) {
+		if w.err = err; err != nil || includesWrites(stored, vector) {
 			return true
 		}
 	}
@@ -94,7 +94,7 @@ func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector chang
 }
 
 // includesWrites reports whether known includes all writes in v, whichever group made them.
-func hasWrites(known, v changevector.Vector) bool {
+func includesWrites(known, v changevector.Vector) bool {
 	order := changevector.CompareVersions(v, known)
 	return order == changevector.Before || order == changevector.Equal
 }
@@ -119,7 +119,7 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // winner, so such a database uses the sum only from that version on (StoresOrigins is then true).
 func (s *Store) clusterTxRanks(a, b changevector.Vector) (rankA, rankB int64) {
 	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.CompareForeignRaftIndexes) {
-		return clusterTxIndex(a), clusterTxIndex(b)
+		return highestClusterTxIndex(a), highestClusterTxIndex(b)
 	}
 	isNotClusterTx := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }
 	return slices.DeleteFunc(a.Version(), isNotClusterTx).Sum(), slices.DeleteFunc(b.Version(), isNotClusterTx).Sum()
@@ -170,9 +170,9 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, lowerID, vectorText []byte)
 // findRecentRevision searches a document's revisions for a version, from the last one stored
 // backward. It gives up after passing olderRevisionsMax revisions of earlier versions.
 func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
-	predecessors := 0
+	olderRevisions := 0
 	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
-		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || predecessors == olderRevisionsMax {
+		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || olderRevisions == olderRevisionsMax {
 			return nil, false, err
 		}
 		stored, err := changevector.Parse(string(row.Field(fieldVector)))
@@ -181,7 +181,7 @@ func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevect
 			return &row, err == nil, err
 		}
 		if order == changevector.Before {
-			predecessors++
+			olderRevisions++
 		}
 	}
 	return nil, false, nil

@@ -9,11 +9,11 @@ import (
 //
 // Package docrow describes the fields of the rows in these tables.
 const (
-	documentsTable  = "documents"
-	tombstonesTable = "tombstones"
-	revisionsTable  = "revisions"
-	conflictsTable  = "conflicts"
-	removedTable    = "removed-revisions"
+	documentsTable      = "documents"
+	tombstonesTable     = "tombstones"
+	revisionsTable      = "revisions"
+	conflictsTable      = "conflicts"
+	removalRecordsTable = "removed-revisions"
 
 	documentKind  = docrow.DocumentKind
 	tombstoneKind = docrow.TombstoneKind
@@ -117,9 +117,9 @@ func newConflictsTable() *table.Table {
 	})
 }
 
-func newRemovedTable() *table.Table {
+func newRemovalRecordsTable() *table.Table {
 	return table.New(table.Schema{
-		Name: removedTable, Kind: docrow.RemovedKind, Fields: documentFields,
+		Name: removalRecordsTable, Kind: docrow.RemovedKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true}},
 	})

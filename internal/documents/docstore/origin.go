@@ -68,7 +68,7 @@ func IsObsolete(v, other *Version) bool {
 func containsVectorText(superset, subset string) bool {
 	a, errA := changevector.Parse(superset)
 	b, errB := changevector.Parse(subset)
-	return errA == nil && errB == nil && hasWrites(a, b)
+	return errA == nil && errB == nil && includesWrites(a, b)
 }
 
 // mergeVectorTexts merges two change vectors that are known to be valid.

@@ -107,7 +107,7 @@ func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker
 // collection, or 0 if none is recorded. RemovedDocuments no longer yields it, so a reader at an
 // earlier etag can never learn of that removal.
 func (s *Store) CollectionPurgedEtag(tx storage.Tx, collection string) (int64, error) {
-	return loadCount(tx, storeTree, collectionPurgedKey(collectionKey(collection)))
+	return loadInt64(tx, storeTree, collectionPurgedKey(collectionKey(collection)))
 }
 
 func collectionPurgedKey(collectionKey []byte) []byte {
@@ -134,12 +134,12 @@ func recordPurgedEtags(tx *storage.WriteTx, tombstones, departures []deletionMar
 
 // PurgedEtag returns the etag up to which tombstones and departures may have been purged, or 0 if
 // none were.
-func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return loadCount(tx, storeTree, purgedKey) }
+func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return loadInt64(tx, storeTree, purgedKey) }
 
 // raiseEtag sets the etag under a key of the store tree to upto, unless it is already higher. It
 // must never decrease, because departures that were purged earlier may be newer than upto.
 func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
-	current, err := loadCount(tx, storeTree, key)
+	current, err := loadInt64(tx, storeTree, key)
 	if err != nil || upto <= current {
 		return err
 	}

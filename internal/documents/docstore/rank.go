@@ -49,7 +49,7 @@ func (s *Store) completeRanks(a, b *rank, vectorA, vectorB changevector.Vector) 
 
 func (r *rank) isOriginIn(vector changevector.Vector) bool {
 	origin, err := changevector.Parse(r.origin.Vector)
-	return err == nil && hasWrites(vector, origin)
+	return err == nil && includesWrites(vector, origin)
 }
 
 func (r *rank) hasSameContent(other *rank) bool {

@@ -47,7 +47,7 @@ func (s *removalScope) append(dst []byte) []byte {
 func decodeRemovalScope(field []byte) (scope removalScope, err error) {
 	revision, rest, ok := bytes.Cut(field, []byte{0})
 	if !ok || len(revision) == 0 || len(rest) < 8 {
-		return scope, &CorruptDocumentError{Where: removedTable, Reason: "it does not say which revision was removed"}
+		return scope, &CorruptDocumentError{Where: removalRecordsTable, Reason: "it does not say which revision was removed"}
 	}
 	scope.revisionVector, scope.beforeTicks = revision, int64(binary.BigEndian.Uint64(rest))
 	scope.known, err = changevector.Parse(string(rest[8:]))
@@ -63,11 +63,11 @@ func (s *removalScope) covers(vector []byte, ticks int64) (bool, error) {
 		return false, nil
 	}
 	v, err := changevector.Parse(string(vector))
-	return err == nil && hasWrites(s.known, v), err
+	return err == nil && includesWrites(s.known, v), err
 }
 
 // removalRecordKey returns the primary key of the removal record for a revision.
-func removedKey(lowerID, vector []byte) []byte {
+func removalRecordKey(lowerID, vector []byte) []byte {
 	sum := sha256.Sum256(vector)
 	return append(append(bytes.Clone(lowerID), 0), sum[:16]...)
 }
@@ -114,7 +114,7 @@ func (w *write) recordRemoval(revision *table.Row) {
 	}
 	vector, err := w.store.appendVector(nil, nil, w.state.etag+1)
 	if r.ChangeVector, w.err = string(vector), err; err == nil {
-		w.putRemoved(r, bytes.Clone(w.removalScope.revisionVector))
+		w.putRemovalRecord(r, bytes.Clone(w.removalScope.revisionVector))
 	}
 }
 
@@ -148,13 +148,13 @@ func (w *write) newRemovalScope() *removalScope {
 }
 
 // putRemovalRecord stores r under the next etag.
-func (w *write) putRemoved(r RemovedRevision, revisionVector []byte) {
+func (w *write) putRemovalRecord(r RemovedRevision, revisionVector []byte) {
 	w.state.etag++
 	var etag, ticks [8]byte
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(ticks[:], uint64(timeToTicks(r.At)))
 	w.err = w.store.removalRecords.Put(w.tx, [][]byte{
-		fieldKey: removedKey(appendFolded(nil, r.ID), revisionVector), fieldID: []byte(r.ID), fieldEtag: etag[:],
+		fieldKey: removalRecordKey(appendFolded(nil, r.ID), revisionVector), fieldID: []byte(r.ID), fieldEtag: etag[:],
 		fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
 		fieldFlags:         docrow.AppendFlags(nil, w.store.takeBeginsFlag(), Extensions{}),
 		fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Scope,
@@ -175,7 +175,7 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 	if w.setID(r.ID); w.err != nil {
 		return w.finish()
 	}
-	if _, known, err := s.removalRecords.Get(tx, removedKey(w.key, scope.revisionVector)); known || err != nil {
+	if _, known, err := s.removalRecords.Get(tx, removalRecordKey(w.key, scope.revisionVector)); known || err != nil {
 		w.err = err
 		return w.finish()
 	}
@@ -187,7 +187,7 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 		w.removeRevision(&row)
 	}
 	if w.err == nil {
-		w.putRemoved(r, scope.revisionVector)
+		w.putRemovalRecord(r, scope.revisionVector)
 	}
 	w.putState()
 	return w.finish()
@@ -209,7 +209,7 @@ func (w *write) findRevisionInScope(scope *removalScope) (found table.Row, ok bo
 // RemovedRevisionOfRow decodes a row from RemovedRevisionRows.
 func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	if reason := docrow.LengthProblem(row); reason != "" {
-		return RemovedRevision{}, corruptRow(removedTable, row, reason)
+		return RemovedRevision{}, corruptRow(removalRecordsTable, row, reason)
 	}
 	return RemovedRevision{
 		ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), ChangeVector: string(row.Field(fieldVector)),
@@ -273,7 +273,7 @@ func (s *Store) purgeableRemovals(
 // revision again.
 func (s *Store) isVersionReplaced(tx storage.Tx, record *table.Row) (bool, error) {
 	id := appendFolded(nil, string(record.Field(fieldID)))
-	versions, err := loadCount(tx, conflictCountsTree, id)
+	versions, err := loadInt64(tx, conflictCountsTree, id)
 	if err != nil || versions > 0 {
 		return false, err
 	}
@@ -299,14 +299,14 @@ func (c *checker) checkRemovals() {
 			c.report(err)
 			continue
 		}
-		if !bytes.Equal(removedKey(appendFolded(nil, r.ID), scope.revisionVector), row.Field(fieldKey)) {
-			c.report(corruptRow(removedTable, &row, "its key is not that of its revision"))
+		if !bytes.Equal(removalRecordKey(appendFolded(nil, r.ID), scope.revisionVector), row.Field(fieldKey)) {
+			c.report(corruptRow(removalRecordsTable, &row, "its key is not that of its revision"))
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
-			c.report(corruptRow(removedTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
+			c.report(corruptRow(removalRecordsTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
 		}
 		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revisionVector); exists || err != nil {
-			c.report(corruptRow(removedTable, &row, "the revision is there"))
+			c.report(corruptRow(removalRecordsTable, &row, "the revision is there"))
 		}
 	}
 }

@@ -154,7 +154,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 		return false, w.finish()
 	}
 	w.addRestored(&in, vector)
-	w.dropRevision(replacedKey)
+	w.removeReplacedRevision(replacedKey)
 	w.at = s.now()
 	if in.FromReplica {
 		w.purgeAfterMerge()

@@ -42,7 +42,7 @@ func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool,
 	if err != nil || ok {
 		return d, ok, err
 	}
-	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
+	for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
 		if err != nil || docrow.HasAnyFlag(row.Field(fieldFlags), docrow.FirstRevision) {
 			return Document{}, false, err
 		}
@@ -85,7 +85,7 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 
 // IsNewestRevision reports whether header describes the document's newest revision up to etag.
 func (s *Store) IsNewestRevision(tx storage.Tx, header RevisionHeader, etag int64) (bool, error) {
-	key := revisionKey(header.ID)
+	key := rowKeyPrefix(header.ID)
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {
 		return err == nil && bytes.Equal(row.Field(fieldKey), key) && docrow.Etag(&row) == header.Etag, err
 	}

@@ -40,7 +40,7 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte,
 }
 
 // removeReplacedRevision removes the revision with the given key, unless the key is nil.
-func (w *write) dropRevision(replacedKey []byte) {
+func (w *write) removeReplacedRevision(replacedKey []byte) {
 	if w.err != nil || replacedKey == nil {
 		return
 	}

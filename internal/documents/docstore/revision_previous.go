@@ -104,7 +104,7 @@ func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
 	if s.restoring || s.revisionPolicies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
 		return false, nil
 	}
-	saved, err := s.hasRevision(tx, etagKey(revisionKey(d.ID), d.Etag+1), []byte(d.ChangeVector))
+	saved, err := s.hasRevision(tx, etagKey(rowKeyPrefix(d.ID), d.Etag+1), []byte(d.ChangeVector))
 	return !saved, err
 }
 

@@ -17,7 +17,7 @@ import (
 // Revisions yields the revisions of a document, newest first. The ID is case-insensitive. The
 // sequence ends at the first error.
 func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
-	key := revisionKey(id)
+	key := rowKeyPrefix(id)
 	last := append(bytes.Clone(key), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 	return s.decodeDocuments(tx, func(yield func(table.Row, error) bool) {
 		for row, err := range s.revisions.Descend(tx, "", last) {
@@ -30,7 +30,7 @@ func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
 
 // RevisionCount returns the number of revisions of a document. It reads one record.
 func (s *Store) RevisionCount(tx storage.Tx, id string) (int64, error) {
-	return loadCount(tx, revisionCountsTree, appendFolded(nil, id))
+	return loadInt64(tx, revisionCountsTree, appendFolded(nil, id))
 }
 
 // RevisionStats returns the number of revisions in a collection, and the size of their rows without
@@ -127,10 +127,10 @@ func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, b
 
 // rowKeyPrefix returns the key prefix of a document's rows in the revisions and conflicts tables:
 // the lower-case ID, followed by a zero byte.
-func revisionKey(id string) []byte { return append(appendFolded(nil, id), 0) }
+func rowKeyPrefix(id string) []byte { return append(appendFolded(nil, id), 0) }
 
 // loadInt64 returns the first number (a count or an etag) under key in the named tree, or 0.
-func loadCount(tx storage.Tx, name string, key []byte) (int64, error) {
+func loadInt64(tx storage.Tx, name string, key []byte) (int64, error) {
 	tree, ok := tx.Tree(name)
 	if !ok {
 		return 0, nil

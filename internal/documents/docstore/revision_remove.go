@@ -36,7 +36,7 @@ func (o *EnforceOptions) includes(key []byte) bool {
 // to opts.IncludeForced. A disabled policy still determines what is kept.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOptions) (int, error) {
 	var collection []byte
-	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
+	for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
 		if err != nil {
 			return 0, err
 		}
@@ -91,7 +91,7 @@ func (s *Store) removeMatchingRevisions(tx *storage.WriteTx, id string, limit in
 	w := s.startWrite(tx, "DeleteRevisions", Any())
 	w.setID(id)
 	w.recordsRemovals = true
-	key := revisionKey(id)
+	key := rowKeyPrefix(id)
 	var etags [][]byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", key) {
 		if err == nil {

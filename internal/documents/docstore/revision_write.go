@@ -165,7 +165,7 @@ func (w *write) addRevision(r revision) {
 		}
 	}
 	w.store.touched.add(collectionKey) // a revision from another replica may arrive without its document
-	w.countRevisions(collectionKey, 1, sumLengths(fields[:]))
+	w.addRevisionCounts(collectionKey, 1, sumLengths(fields[:]))
 }
 
 // indexDeleteRevision adds a delete revision to deleteRevisionsTree, or removes it from there.
@@ -182,7 +182,7 @@ func (w *write) indexDeleteRevision(etag []byte, add bool) error {
 }
 
 // addRevisionCounts adds to the revision counts of the document and of its collection.
-func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
+func (w *write) addRevisionCounts(collectionKey []byte, n, sizeBytes int64) {
 	if w.err == nil {
 		w.err = w.addCounts(revisionCountsTree, w.key, n)
 	}
@@ -307,5 +307,5 @@ func (w *write) removeRevision(row *table.Row) {
 		}
 	}
 	w.releaseExtensions(extensions)
-	w.countRevisions(collectionKey, -1, -sizeBytes)
+	w.addRevisionCounts(collectionKey, -1, -sizeBytes)
 }

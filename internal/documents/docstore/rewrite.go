@@ -61,6 +61,6 @@ func (s *Store) Exists(tx storage.Tx, key []byte) (bool, error) {
 	if err != nil || ok {
 		return ok, err
 	}
-	n, err := loadCount(tx, conflictCountsTree, key)
+	n, err := loadInt64(tx, conflictCountsTree, key)
 	return n > 0, err
 }

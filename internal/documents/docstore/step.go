@@ -179,7 +179,7 @@ func (f ChangeFeed) DocumentStep(tx storage.Tx, collection, id string) (step Ste
 		return step, found && err == nil, err
 	}
 	step.Kind, step.id = StepLeft, id
-	if step.Etag, err = loadCount(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
+	if step.Etag, err = loadInt64(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
 		return step, step.Etag != 0, err
 	}
 	ok = true
@@ -230,7 +230,7 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 func (f ChangeFeed) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
-		*row, ok, err = f.store.revisions.Get(tx, etagKey(revisionKey(id), etag))
+		*row, ok, err = f.store.revisions.Get(tx, etagKey(rowKeyPrefix(id), etag))
 	} else {
 		row, ok, err = f.store.findRevision(tx, appendFolded(nil, id), []byte(changeVector))
 	}
@@ -265,7 +265,7 @@ func (f ChangeFeed) PreviousRevision(tx storage.Tx, r *Document) (Document, bool
 	if err != nil {
 		return Document{}, false, err
 	}
-	key, skipped := revisionKey(r.ID), 0
+	key, skipped := rowKeyPrefix(r.ID), 0
 	for row, err := range f.store.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
 		if skipped++; err != nil || skipped > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
 			return Document{}, false, err

@@ -66,7 +66,7 @@ func New(o Options) *Store {
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
 		documents: newDocumentsTable(), tombstones: newTombstonesTable(), revisions: newRevisionsTable(), conflicts: newConflictsTable(),
-		removalRecords: newRemovedTable(), extensionStore: o.Extensions,
+		removalRecords: newRemovalRecordsTable(), extensionStore: o.Extensions,
 		compression: o.Compression,
 	}
 	s.epochs.resume(o.DatabaseID)

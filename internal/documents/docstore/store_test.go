@@ -298,7 +298,7 @@ func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 	}
 }
 
-func TestPut_StampsDocuments(t *testing.T) {
+func TestPut_AssignsEtagChangeVectorAndTime(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.mustPut("users/1", userJSON)

@@ -98,12 +98,12 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 		return nil
 	}
 	d.collection = name
-	return checkCollection(id, name)
+	return checkCollectionName(id, name)
 }
 
 // checkCollectionName rejects names that are too long for an index key, that are not UTF-8, or that
 // contain control characters, which could terminate the name early in that key.
-func checkCollection(id string, name []byte) error {
+func checkCollectionName(id string, name []byte) error {
 	if len(name) > CollectionBytesMax {
 		return &InvalidDocumentError{ID: id, Reason: "the name in @collection is longer than 512 bytes", TooLong: true}
 	}

@@ -21,7 +21,7 @@ func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) 
 }
 
 // TentativeDeleteEtag returns the etag of the document's tombstone if it is tentative, else 0.
-func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error) {
+func (s *Store) TentativeDeleteEtag(tx storage.Tx, id string) (etag int64, err error) {
 	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))
 	if err != nil || !ok || !docrow.ReadOrigin(row.Field(fieldFlags)).Tentative {
 		return 0, err

@@ -51,7 +51,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d *Document) error {
 func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
 	w := s.startVerbatim(tx, &Document{ID: t.ID, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt})
 	if w.err == nil {
-		w.err = checkCollection(t.ID, []byte(t.Collection))
+		w.err = checkCollectionName(t.ID, []byte(t.Collection))
 	}
 	if t.Collection != "" {
 		w.input.collection = []byte(t.Collection)
@@ -126,7 +126,7 @@ func (s *Store) WithRemovalRecords(fn func() error) error {
 // reading their bodies. The vectors point into pages of tx. The sequence ends at the first error.
 func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
+		for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
 			if err == nil {
 				err = checkLengths(revisionsTable, &row)
 			}

@@ -48,10 +48,10 @@ func (c *blockCompressor) Write(p []byte) (n int, err error) {
 		c.crc, c.length = crc32.Update(c.crc, crc32.IEEETable, p), c.length+uint32(len(p))
 	}
 	for n < len(p) && err == nil {
-		blk := c.current()
+		blk := c.fillingBlock()
 		size := min(len(p)-n, blockBytes-len(blk.text))
 		if blk.text, n = append(blk.text, p[n:n+size]...), n+size; len(blk.text) == blockBytes {
-			c.start(false)
+			c.submit(false)
 			err = c.drainTo(min(runtime.GOMAXPROCS(0), blocksMax))
 		}
 	}
@@ -61,7 +61,7 @@ func (c *blockCompressor) Write(p []byte) (n int, err error) {
 // Flush compresses the partial block, and writes all pending blocks.
 func (c *blockCompressor) Flush() error {
 	if c.filling != nil {
-		c.start(false)
+		c.submit(false)
 	}
 	return c.drainTo(0)
 }
@@ -70,7 +70,7 @@ func (c *blockCompressor) Flush() error {
 // final block, even an empty one. zstd needs an empty frame only if the file has no other.
 func (c *blockCompressor) Close() error {
 	if c.gzip || c.filling != nil || !c.started {
-		c.start(true)
+		c.submit(true)
 	}
 	if err := c.drainTo(0); err != nil || !c.gzip {
 		return err
@@ -80,7 +80,7 @@ func (c *blockCompressor) Close() error {
 }
 
 // fillingBlock returns c.filling, after setting it to a spare or a new block if it is nil.
-func (c *blockCompressor) current() *block {
+func (c *blockCompressor) fillingBlock() *block {
 	if last := len(c.spare) - 1; c.filling == nil && last >= 0 {
 		c.filling, c.spare = c.spare[last], c.spare[:last]
 	} else if c.filling == nil {
@@ -95,8 +95,8 @@ var gzipHeader = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
 
 // submit begins compressing the block that is being filled, in a new goroutine. last marks the
 // final block of the stream.
-func (c *blockCompressor) start(last bool) {
-	blk := c.current()
+func (c *blockCompressor) submit(last bool) {
+	blk := c.fillingBlock()
 	if blk.compressed.Reset(); c.gzip && !c.started {
 		blk.compressed.Write(gzipHeader)
 	}

@@ -90,7 +90,7 @@ func formatColumn(path []string) string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
-		if needsQuotes(name, i == 0) {
+		if needsSingleQuotes(name, i == 0) {
 			b.WriteString("'" + strings.ReplaceAll(name, "'", "''") + "'")
 		} else {
 			b.WriteString(name)
@@ -99,7 +99,7 @@ func formatColumn(path []string) string {
 	return b.String()
 }
 
-func needsQuotes(name string, outermost bool) bool {
+func needsSingleQuotes(name string, outermost bool) bool {
 	return name == "" || strings.ContainsAny(name, ".'") || strings.TrimSpace(name) != name ||
 		outermost && name[0] == '@' && name != metadataName
 }

@@ -18,7 +18,7 @@ type Attachment = foreign.Attachment
 // @metadata is assumed to be in Rookery's format already, and is left unconverted.
 func (r *Reader) parseItem(item *Item, body []byte) error {
 	err := r.parse(body)
-	if err != nil && r.isJSON() {
+	if err != nil && r.isJSONFormat() {
 		err = r.parseLenient(body, err)
 	}
 	if err != nil {
@@ -31,7 +31,7 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	if d, ok := r.decoder.(*dumpDecoder); ok && d.raven != nil {
 		return d.raven.convert(item, root)
 	}
-	if r.converter == nil || r.isJSON() && r.opts.Origin == AnyOrigin && r.report.Origin != PlainJSON && hasMetadata(root) {
+	if r.converter == nil || r.isJSONFormat() && r.opts.Origin == AnyOrigin && r.report.Origin != PlainJSON && hasMetadata(root) {
 		return nil
 	}
 	key := ""
@@ -58,7 +58,7 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 }
 
 // isJSONFormat reports whether the file holds bare JSON documents, as opposed to a dump or CSV.
-func (r *Reader) isJSON() bool { return r.format != Dump && r.format != CSV }
+func (r *Reader) isJSONFormat() bool { return r.format != Dump && r.format != CSV }
 
 // parseLenient retries a text that failed to parse with err. It accepts a trailing comma and, in a
 // MongoDB export, the syntax of the MongoDB shell, because their meaning is unambiguous. Otherwise
@@ -75,7 +75,7 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 	if line, cut := bytes.CutSuffix(bytes.TrimRight(body, blanks), []byte(",")); cut && r.parse(line) == nil {
 		return nil // the line was copied out of an array
 	}
-	if len(body) > sampleBytesMax {
+	if len(body) > headBytesMax {
 		return err
 	}
 	switch origin := r.report.Origin; {

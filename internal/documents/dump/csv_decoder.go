@@ -13,7 +13,7 @@ import (
 //
 // Before it returns the first row, it inspects a sample of the file to detect the encoding and
 // layout (encoding.go, csv_layout.go), the field of each column (csv_header.go) and the column
-// types (csv_types.go). These decisions depend only on the options and the first lookAheadBytes, so
+// types (csv_types.go). These decisions depend only on the options and the first csvSampleBytes, so
 // a reader that resumes at a Mark makes the same ones. Each row is then converted independently
 // (csv_value.go), and csv_report.go reports the decisions to the user.
 type csvDecoder struct {
@@ -62,8 +62,8 @@ func (d *csvDecoder) begin() error {
 // sample returns the text on which begin bases its decisions, and reports whether that text is all
 // that remains of the file.
 func (d *csvDecoder) sample() (b []byte, complete bool) {
-	b = d.text.lookAhead(lookAheadBytes + 1)
-	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.readError() == nil
+	b = d.text.lookAhead(csvSampleBytes + 1)
+	return b[:min(len(b), csvSampleBytes)], len(b) <= csvSampleBytes && d.text.readError() == nil
 }
 
 // sampleIsTruncated reports whether a read error cut the sample short.

@@ -42,14 +42,14 @@ func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 // wantTable checks that the documents of a file, joined by spaces, equal want. If wantWarning is
 // empty, the report must have no warning. Otherwise it must have exactly one, which contains
 // wantWarning.
-func wantTable(t *testing.T, file string, opts options, want, warning string) dump.Report {
+func wantTable(t *testing.T, file string, opts options, want, wantWarning string) dump.Report {
 	t.Helper()
 	got, report := readTable(t, file, opts)
 	if got != want {
 		t.Errorf("%q:\n got %s\nwant %s", file, got, want)
 	}
-	if w := report.Warnings; len(w) != min(len(warning), 1) || len(w) == 1 && !strings.Contains(w[0], warning) {
-		t.Errorf("%q: got the warnings %q, want %q", file, w, warning)
+	if w := report.Warnings; len(w) != min(len(wantWarning), 1) || len(w) == 1 && !strings.Contains(w[0], wantWarning) {
+		t.Errorf("%q: got the warnings %q, want %q", file, w, wantWarning)
 	}
 	return report
 }
@@ -57,10 +57,10 @@ func wantTable(t *testing.T, file string, opts options, want, warning string) du
 // wantColumn reads a file with the columns a and b, in which column a has the given cells and
 // column b is empty. It checks that the documents have the given JSON values in their property a.
 // Cells and values are separated by |. wantWarning is as for wantTable.
-func wantColumn(t *testing.T, delimiter, cells string, opts options, values, warning string) {
+func wantColumn(t *testing.T, delimiter, cells string, opts options, values, wantWarning string) {
 	t.Helper()
 	file := "a" + delimiter + "b\n" + strings.ReplaceAll(cells, "|", delimiter+"\n") + delimiter + "\n"
-	wantTable(t, file, opts, `{"a":`+strings.ReplaceAll(values, "|", `} {"a":`)+`}`, warning)
+	wantTable(t, file, opts, `{"a":`+strings.ReplaceAll(values, "|", `} {"a":`)+`}`, wantWarning)
 }
 
 func TestTable_InfersTypePerColumn(t *testing.T) {
@@ -238,21 +238,21 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 // COPY, and textRows in the text format of COPY.
 func TestTable_FromPostgreSQL(t *testing.T) {
 	const (
-		header = "ok,note,at,atz,tags,grid,j,b\n"
-		rows   = `t,"",2024-01-31 10:00:00.5,2024-01-01 02:00:00.123456+05:30,"{7,""b c"",NULL,""NULL"",""q\""\\""}","{{1,2},{3,4}}","{""a"": 1}",\xdead` +
+		header  = "ok,note,at,atz,tags,grid,j,b\n"
+		csvRows = `t,"",2024-01-31 10:00:00.5,2024-01-01 02:00:00.123456+05:30,"{7,""b c"",NULL,""NULL"",""q\""\\""}","{{1,2},{3,4}}","{""a"": 1}",\xdead` +
 			"\n" +
 			"f,\"a\tb\",infinity,2024-01-31 08:00:00+00,{},{},\"\"\"s\"\"\",\n"
-		text = "t\t\t2024-01-31 10:00:00.5\t2024-01-01 02:00:00.123456+05:30\t" + `{7,"b c",NULL,"NULL","q\\"\\\\"}` +
+		textRows = "t\t\t2024-01-31 10:00:00.5\t2024-01-01 02:00:00.123456+05:30\t" + `{7,"b c",NULL,"NULL","q\\"\\\\"}` +
 			"\t{{1,2},{3,4}}\t{\"a\": 1}\t\\\\xdead\n" +
 			"f\ta\\tb\tinfinity\t2024-01-31 08:00:00+00\t{}\t{}\t\"s\"\t\\N\n"
 		want = `{"ok":true,"note":"","at":"2024-01-31T10:00:00.5","atz":"2023-12-31T20:30:00.1234560Z","tags":["7","b c",null,"NULL","q\"\\"],"grid":[[1,2],[3,4]],"j":{"a":1},"b":"\\xdead"} ` +
 			`{"ok":false,"note":"a\tb","at":"infinity","atz":"2024-01-31T08:00:00.0000000Z","tags":[],"grid":[],"j":"s"`
 	)
-	if report := wantTable(t, header+rows, options{}, want+"}", ""); report.Origin != dump.PostgreSQL {
+	if report := wantTable(t, header+csvRows, options{}, want+"}", ""); report.Origin != dump.PostgreSQL {
 		t.Errorf("Origin = %s, want postgresql", report.Origin)
 	}
-	wantTable(t, header+rows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, `without a value in the column "id"`)
-	wantTable(t, strings.ReplaceAll(header, ",", "\t")+text+"\\.\n", options{}, want+`,"b":null}`, "")
+	wantTable(t, header+csvRows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, `without a value in the column "id"`)
+	wantTable(t, strings.ReplaceAll(header, ",", "\t")+textRows+"\\.\n", options{}, want+`,"b":null}`, "")
 	wantTable(t, "1,t\n2,f\n", options{}, `{"Column1":1,"Column2":true} {"Column1":2,"Column2":false}`, "the first line looks like data")
 	wantTable(t, "a,b\n\"{1,2}\",1\n", options{Origin: dump.PlainJSON}, `{"a":"{1,2}","b":1}`, "")
 }
@@ -280,7 +280,7 @@ func fileWithRowsAfterSample() (file string, firstRows int) {
 
 // A cell after the sample that does not fit the inferred type of its column, a misfit, is imported
 // as a string and reported.
-func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
+func TestTable_KeepsLaterCellsOfWrongTypeAsStrings(t *testing.T) {
 	file, firstRows := fileWithRowsAfterSample()
 	opts := withColumnType("pad", dump.Skip)
 	const want = `{"n":"007","e":5} {"n":2,"e":"05"}`
@@ -328,10 +328,10 @@ func FuzzTable(f *testing.F) {
 	} {
 		f.Add([]byte(seed), uint8(i), uint8(i))
 	}
-	f.Fuzz(func(t *testing.T, file []byte, typ, optionBits uint8) {
+	f.Fuzz(func(t *testing.T, file []byte, typ, optionChoices uint8) {
 		opts := withColumnType("#1", dump.ColumnType(typ%9))
 		opts.Format, opts.Compression = dump.CSV, dump.Plain
-		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[optionBits%3], []string{"", "dmy", "mdy"}[optionBits/3%3], []int{0, -1, 2}[optionBits/9%3]
+		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[optionChoices%3], []string{"", "dmy", "mdy"}[optionChoices/3%3], []int{0, -1, 2}[optionChoices/9%3]
 		_, r, _ := checkBytewiseRead(t, file, opts)
 		if r == nil {
 			return

@@ -101,7 +101,9 @@ func (c *roundTripCheck) inferredType(v jsondoc.Value) ColumnType {
 
 // mustQuoteAllStrings reports whether all column names and strings must be quoted, because
 // ObserveValues has found a name or value that would otherwise be misread.
-func (c *Columns) needQuotes() bool { return c.roundTrip != nil && c.roundTrip.misread && !c.Exact() }
+func (c *Columns) mustQuoteAllStrings() bool {
+	return c.roundTrip != nil && c.roundTrip.misread && !c.Exact()
+}
 
 // header returns the column names as they are written. In a file that is not exact, a reader treats
 // some dots as punctuation and brackets as array indexes, so names that could be misread get single

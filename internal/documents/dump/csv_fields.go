@@ -122,7 +122,7 @@ func pathText(path []pathStep) string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
-		if needsQuotes(s.name, i == 0) || indexPattern.MatchString(s.name) {
+		if needsSingleQuotes(s.name, i == 0) || indexPattern.MatchString(s.name) {
 			b.WriteString("'" + strings.ReplaceAll(s.name, "'", "''") + "'")
 		} else {
 			b.WriteString(s.name)

@@ -49,7 +49,7 @@ func (r *row) hasTotalsLabel() bool {
 //
 // A sum counts only if it is not zero and has at least two terms. It may differ by 0.005, because
 // totals are usually rounded to two decimal places.
-func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
+func (d *csvDecoder) isTotalsRow(candidate *row, above []byte) bool {
 	parseNumber := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {
 			return 0, false
@@ -59,8 +59,8 @@ func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
 		value, err := strconv.ParseFloat(string(text), 64)
 		return value, ok && err == nil
 	}
-	_, labelIndex := totals.countNonEmptyCells()
-	sums, counts := make([]float64, len(totals.cells)), make([]int, len(totals.cells))
+	_, labelIndex := candidate.countNonEmptyCells()
+	sums, counts := make([]float64, len(candidate.cells)), make([]int, len(candidate.cells))
 	for r := range d.rows(above, 0, true) {
 		for i := range min(len(r.cells), len(sums)) {
 			if value, ok := parseNumber(r, i); ok {
@@ -70,8 +70,8 @@ func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
 	}
 	sumMatches := false
 	for i := labelIndex + 1; i < len(sums); i++ {
-		total, ok := parseNumber(totals, i)
-		if !ok && len(cell.Trim(totals.cells[i])) > 0 {
+		total, ok := parseNumber(candidate, i)
+		if !ok && len(cell.Trim(candidate.cells[i])) > 0 {
 			return false
 		}
 		sumMatches = sumMatches || ok && counts[i] > 1 && total != 0 && math.Abs(total-sums[i]) <= 0.005+1e-9*math.Abs(total)

@@ -83,7 +83,7 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	if d.layout.exact || d.layout.quotedHeader && hasPrefix(text, []byte{'='}) {
 		return string(text)
 	}
-	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
+	if _, _, _, closed := cutName(string(text)); !closed && isEscapedFormula(text) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
 			d.layout.decimalComma = true // Rookery's export for spreadsheets pairs semicolons with decimal commas
 		}
@@ -95,7 +95,9 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 
 // isEscapedFormula reports whether a cell starts with an apostrophe that keeps a spreadsheet from
 // evaluating it as a formula.
-func isGuarded(text []byte) bool { return len(text) > 1 && text[0] == '\'' && startsFormula(text[1:]) }
+func isEscapedFormula(text []byte) bool {
+	return len(text) > 1 && text[0] == '\'' && startsFormula(text[1:])
+}
 
 // nameColumns assigns a field to each column, and builds the tree of fields.
 func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {

@@ -109,7 +109,7 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 func (d *csvDecoder) describeColumn(c *column) Column {
 	stats := &c.stats
 	described := Column{
-		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.samples), Empty: stats.emptyCells, Misfits: stats.misfits.count,
+		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.distinctCells), Empty: stats.emptyCells, Misfits: stats.misfits.count,
 		Suggested: d.chooseConversion(c, stats.kinds).typ,
 	}
 	switch {
@@ -245,7 +245,7 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	case typ == Number && c.givenType == AutoType && isSerialDates(c):
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as "+
 			"numbers: if they are dates, format the cells as dates and save the file again",
-			quote(stats.samples[0]))
+			quote(stats.distinctCells[0]))
 	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
@@ -260,8 +260,8 @@ var (
 // isSerialDates reports whether a column is named like a date, and holds the day numbers that
 // spreadsheets use for dates.
 func isSerialDates(c *column) bool {
-	return len(c.stats.samples) > 0 &&
-		!slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDatePattern.MatchString(s) }) &&
+	return len(c.stats.distinctCells) > 0 &&
+		!slices.ContainsFunc(c.stats.distinctCells, func(s string) bool { return !serialDatePattern.MatchString(s) }) &&
 		dateNamePattern.MatchString(c.name)
 }
 

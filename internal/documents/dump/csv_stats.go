@@ -23,9 +23,9 @@ func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote
 type columnStats struct {
 	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
-	// distinctCells holds the first distinct cells, at most samplesMax, for Column.Samples.
-	samples    []string
-	emptyCells int64
+	// distinctCells holds the first distinct cells, at most exampleCellsMax, for Column.Samples.
+	distinctCells []string
+	emptyCells    int64
 
 	misfits cellExample // the first cell that did not fit the column's type, and the count of all such cells
 	// if the sample (see csvDecoder) had no values, one bit for each ColumnType that later cells
@@ -45,7 +45,7 @@ func (c *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cell
 	}
 	c.kinds |= kind
 	c.examples = append(c.examples, cellExample{kind: kind, text: shorten(text), line: line})
-	c.addSample(text)
+	c.addDistinctCell(text)
 	return &c.examples[len(c.examples)-1]
 }
 
@@ -55,10 +55,10 @@ func (c *columnStats) countCell(kind cell.Kinds, text []byte, line int64) {
 	c.recordKind(kind, text, line).count++
 }
 
-func (c *columnStats) addSample(text []byte) {
-	if len(c.samples) < samplesMax {
-		if s := shorten(text); !slices.Contains(c.samples, s) {
-			c.samples = append(c.samples, s)
+func (c *columnStats) addDistinctCell(text []byte) {
+	if len(c.distinctCells) < exampleCellsMax {
+		if s := shorten(text); !slices.Contains(c.distinctCells, s) {
+			c.distinctCells = append(c.distinctCells, s)
 		}
 	}
 }

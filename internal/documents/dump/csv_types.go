@@ -94,7 +94,7 @@ func (d *csvDecoder) sampleRow(r *row) {
 		kind, _ := d.classify(c, text, quoted)
 		c.sampleKinds |= kind
 		c.stats.recordKind(kind, text, r.line)
-		c.stats.addSample(text)
+		c.stats.addDistinctCell(text)
 		if !quoted && !kind.Within(cell.JSONNumbers|cell.Code|cell.Boolean|cell.Null|cell.Structure|cell.EmptyBraces) {
 			d.layout.quotesStrings = false
 		}
@@ -135,7 +135,7 @@ const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.Inf
 // chooseConversion returns the conversion for column c, given that its cells have the kinds k.
 func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 	k &^= noValue
-	conv := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.Elements(k)}
+	conv := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.ElementKind(k)}
 	switch {
 	case c.givenType == Number:
 		conv.decimal = d.knownDecimal(k)

@@ -35,7 +35,7 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 		if inner, ok := cell.Formula(text); ok {
 			return cell.Word | cell.Quoted, inner
 		}
-		if d.layout.formulasEscaped && isGuarded(text) {
+		if d.layout.formulasEscaped && isEscapedFormula(text) {
 			c.apostropheRemoved = true
 			return cell.Word | cell.Quoted, text[1:]
 		}
@@ -177,7 +177,7 @@ func (d *csvDecoder) appendTyped(c *column, conv conversion, kind cell.Kinds, te
 			d.json = append(d.json, text...)
 		}
 	case List:
-		elements := cell.Elements(c.sampleKinds | kind)
+		elements := cell.ElementKind(c.sampleKinds | kind)
 		if c.sampleKinds.Has(cell.Arrays&^(cell.MultiElement|cell.NullArray)) && elements != c.conversion.elements {
 			c.stats.addMisfit(text, d.row.line)
 		}
@@ -265,7 +265,7 @@ func mismatchReason(conv conversion, kind cell.Kinds) string {
 		return "is not a number" + remedy
 	case conv.typ == Boolean:
 		return "is not a boolean, such as true, false, yes, no, 1 or 0" + remedy
-	case conv.typ == Date && kind.Has(cell.LocalDates):
+	case conv.typ == Date && kind.Has(cell.LocaleDates):
 		return "is ambiguous, or has day and month in another order than the other dates (set the date order, or correct the cell)"
 	case conv.typ == Date:
 		return "is not a date with a four-digit year, such as 2024-01-31, 31/01/2024 or 31 Jan 2024" + remedy

@@ -57,7 +57,7 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 	for i, name := range header {
 		c.cells[i] = append(c.cells[i], name...)
 	}
-	if opts.Columns.needQuotes() {
+	if opts.Columns.mustQuoteAllStrings() {
 		c.isString = slices.Repeat([]bool{true}, len(header))
 	}
 	c.appendRow()

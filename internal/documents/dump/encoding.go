@@ -25,7 +25,7 @@ type textEncoding struct {
 	hasBOM bool // the file starts with a byte order mark
 	// exampleWord is set only if the encoding was guessed. It is the first word of the file that is
 	// not valid UTF-8, decoded with the guessed encoding, so that the user can check the guess.
-	guessedFrom   string
+	exampleWord   string
 	replacedCount int // number of characters that could not be decoded
 }
 
@@ -66,13 +66,13 @@ func (wi *window) initEncoding(given string) error {
 	}
 	wi.advance(bomBytes)
 	wi.encoding.hasBOM = bomBytes > 0
-	wi.decode()
+	wi.startDecoding()
 	return nil
 }
 
 // startDecoding makes the window convert all unconsumed input from the encoding in wi.encoding.name
 // to UTF-8 as it is read. It does nothing if that name is empty or UTF-8.
-func (wi *window) decode() {
+func (wi *window) startDecoding() {
 	if e, err := htmlindex.Get(wi.encoding.name); err == nil && wi.encoding.name != utf8Name {
 		wi.transform(&countingDecoder{e.NewDecoder(), &wi.encoding.replacedCount})
 	}
@@ -143,8 +143,8 @@ func (d *csvDecoder) findEncoding() error {
 			}
 			e, _ := htmlindex.Get(windows1252Name)
 			decoded, _ := e.NewDecoder().Bytes(word) // decoders replace invalid bytes instead of failing
-			w.encoding.name, w.encoding.guessedFrom = windows1252Name, string(decoded)
-			w.decode()
+			w.encoding.name, w.encoding.exampleWord = windows1252Name, string(decoded)
+			w.startDecoding()
 		}
 	}
 	if b, _ := d.sample(); endsLineWithCR(b) {
@@ -204,9 +204,9 @@ func endsLineWithCR(b []byte) bool {
 // describe adds warnings about the encoding to report.
 func (wi *window) describe(report *Report) {
 	e := &wi.encoding
-	if e.guessedFrom != "" {
+	if e.exampleWord != "" {
 		report.Warnings = append(slices.Clip(report.Warnings),
-			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessedFrom)))
+			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.exampleWord)))
 	}
 	if e.replacedCount > 0 {
 		report.Warnings = append(slices.Clip(report.Warnings),

@@ -53,9 +53,9 @@ func isCouchRow(row []byte) bool {
 // detectEnvelope detects an envelope at the start of b, which may be truncated. Unless origin is
 // AnyOrigin, only the envelopes of that origin are tried, and the content of the list need not
 // confirm the origin.
-func detectEnvelope(b []byte, given Origin) (envelope, bool) {
+func detectEnvelope(b []byte, origin Origin) (envelope, bool) {
 	for _, e := range envelopes {
-		if (given == AnyOrigin || given == e.origin) && e.matches(b, given == e.origin) {
+		if (origin == AnyOrigin || origin == e.origin) && e.matches(b, origin == e.origin) {
 			return e, true
 		}
 	}

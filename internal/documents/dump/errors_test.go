@@ -305,7 +305,7 @@ func TestAddAttachment_RejectsWrongSize(t *testing.T) {
 
 // wantError decodes the items and closes the decoder. An empty want means that neither may fail. In
 // Data, "YWJj" is the three bytes "abc", and "ZGU=" is the two bytes "de".
-func TestChunkDecoder_RequiresContiguousChunks(t *testing.T) {
+func TestChunkDecoder_RequiresValidContiguousChunks(t *testing.T) {
 	wantError := func(want string, items ...string) {
 		t.Helper()
 		var chunks dump.ChunkDecoder

@@ -170,7 +170,7 @@ func TestMongo_ConvertsEachType(t *testing.T) {
 	}
 }
 
-func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
+func TestMongo_DerivesSameIDsInEachJSONLayout(t *testing.T) {
 	docs := []string{
 		`{"_id":` + oidJSON + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`,
 	}
@@ -332,9 +332,9 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 // follow two of the items. The attachment is followed by attachmentContent. The time series segment
 // is followed by three bytes that look like JSON syntax: a quote, a closing bracket and a closing
 // brace.
-func ravenDump(content string) string {
+func ravenDump(attachmentContent string) string {
 	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` +
-		fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +
+		fmt.Sprint(len(attachmentContent)) + `,"Tag":"d"}` + attachmentContent + `,{"a":1}],` +
 		`"Tombstones":[{"Key":"a","Type":"Document","Collection":"A"},{"Key":"b","Type":"Attachment"}],` +
 		`"Indexes":[{"Type":"AutoMap","Definition":{}},{"Type":"Map","Definition":{"Name":"I"}}],"Identities":[{"Key":"a|","Value":"3"}],` +
 		`"CompareExchange":[{"Key":"k","Value":"{\"Object\":1}"}],"Counters":[{},{}],` +
@@ -377,7 +377,7 @@ func FuzzForeign(f *testing.F) {
 	})
 }
 
-func TestPostgres_CSVHasKeysLikeJSON(t *testing.T) {
+func TestPostgres_DerivesIDsForCSVAsForJSON(t *testing.T) {
 	const file = "id,n\n7,a\n"
 	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, `~7 {"id":7,"n":"a"}`)
 	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL, NoIDs: true}, dump.PostgreSQL, `{"id":7,"n":"a"}`)
@@ -385,7 +385,7 @@ func TestPostgres_CSVHasKeysLikeJSON(t *testing.T) {
 	wantDocs(t, file, autoDetect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
 }
 
-func TestForeignKeys_EscapeTrailingSeparator(t *testing.T) {
+func TestDerivedID_EscapesTrailingSeparator(t *testing.T) {
 	wantID := func(key, want string) {
 		t.Helper()
 		doc := `{"_id":` + key + `}`

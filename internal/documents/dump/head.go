@@ -20,7 +20,7 @@ func peekHead(w *window) []byte {
 	for size := sniffBytes; ; size *= 2 {
 		b := w.lookAhead(size)
 		b = b[:min(len(b), size)]
-		if _, done := scanner.scan(b[scanned:]); done || scanner.problem != "" || len(b) < size || size >= sampleBytesMax {
+		if _, done := scanner.scan(b[scanned:]); done || scanner.problem != "" || len(b) < size || size >= headBytesMax {
 			return b
 		}
 		scanned = len(b)
@@ -61,7 +61,7 @@ func members(object []byte) iter.Seq2[string, []byte] {
 // between them. An object that is not valid JSON is parsed again as the output of the MongoDB
 // shell, and is skipped if that fails too.
 func sampleObjects(b []byte) (sample []jsondoc.Value) {
-	for len(sample) < sampleCountMax {
+	for len(sample) < originSampleDocsMax {
 		value, rest, complete := cutValue(bytes.TrimLeft(b, blanks+","))
 		if !complete || value[0] != '{' {
 			break

@@ -122,7 +122,7 @@ type sequenceDecoder struct {
 	itemBytesMax int
 	// mayEnd is true if the end of the input is not an error: an object has been consumed, or the
 	// input is allowed to be empty.
-	started bool
+	mayEnd bool
 }
 
 // documentLocation names the part that a sequenceDecoder reads, in error messages.
@@ -130,21 +130,21 @@ const documentLocation = "the document"
 
 func (d *sequenceDecoder) next() (Kind, Position, error) {
 	c, ok := d.text.peek()
-	if !ok && !d.started {
+	if !ok && !d.mayEnd {
 		return 0, Position{}, &truncation{documentLocation}
 	}
-	if d.started && c == ',' {
+	if d.mayEnd && c == ',' {
 		d.text.advance(1)
 		c, _ = d.text.peek()
 	}
-	if c != '{' && d.started {
+	if c != '{' && d.mayEnd {
 		return 0, Position{}, expectEOF(d.text, documentLocation)
 	}
 	return Documents, d.text.position(0), nil
 }
 
 func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
-	d.started = true
+	d.mayEnd = true
 	body, err := consumeValue(d.text, d.itemBytesMax, keep)
 	return body, wrapTruncation(documentLocation, err)
 }

@@ -34,8 +34,8 @@ const (
 	sniffBytes = 64 << 10
 	// headBytesMax limits how far a reader looks ahead for the end of the first JSON document.
 	// originSampleDocsMax limits the documents from which the origin is detected.
-	sampleBytesMax = 2 << 20
-	sampleCountMax = 100
+	headBytesMax        = 2 << 20
+	originSampleDocsMax = 100
 	// inspectedDocsMax is how many plain JSON documents are inspected for signs of another
 	// database. It does not apply if the first document has the property _id, which suggests
 	// MongoDB.
@@ -47,15 +47,15 @@ const (
 	blobHeaderBytesMax = 16 << 10
 	// csvSampleBytes is the size of the sample from which a CSV file's encoding and column types
 	// are detected. The window that holds the sample grows to 4 MiB.
-	lookAheadBytes = 3 << 20
+	csvSampleBytes = 3 << 20
 	// layoutRows is the number of rows from which a CSV file's delimiter and header line are
 	// detected. At most titleRowsMax of them may precede the header.
 	layoutRows   = 64
 	titleRowsMax = 20
 	// exampleCellsMax is the number of distinct cells that are reported as examples for each
 	// column. Each is shortened to shownBytesMax.
-	samplesMax    = 3
-	shownBytesMax = 80
+	exampleCellsMax = 3
+	shownBytesMax   = 80
 	// columnMessagesMax limits the columns that get their own warning or note.
 	columnMessagesMax = 20
 	// zstdWindowMax limits the memory that a zstd file can demand of its reader. It suffices for

@@ -114,7 +114,7 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 		return nil, asTruncated(err)
 	}
 	r := &Reader{opts: opts, input: plain, text: newWindow(plain), format: opts.Format}
-	if err = r.chooseDecoder(); err != nil {
+	if err = r.initDecoder(); err != nil {
 		plain.close()
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 // PostgreSQL's tools put around JSON, detects the format unless it was given, and creates the
 // decoder for that format. It rejects unsupported files, and options that do not apply to the
 // format.
-func (r *Reader) chooseDecoder() error {
+func (r *Reader) initDecoder() error {
 	if err := rejectNativeFormats(r.text); err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (r *Reader) chooseDecoder() error {
 	case Dump:
 		r.decoder = &dumpDecoder{text: r.text, opts: &r.opts, report: &r.report, log: &r.log}
 	case Lines, Array, Single:
-		r.decoder = r.jsonDecoder()
+		r.decoder = r.chooseJSONDecoder()
 	case CSV:
 		r.csv = newCSVDecoder(r.text, &r.opts)
 		r.decoder, r.converter = r.csv, r.csvConverter()
@@ -156,7 +156,7 @@ func (r *Reader) chooseDecoder() error {
 	default:
 		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.format)}
 	}
-	return r.checkOrigin()
+	return r.checkOptionsForFormat()
 }
 
 // asTruncated converts errTruncated, for a file that ends within its first compressed bytes, to a

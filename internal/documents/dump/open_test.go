@@ -42,7 +42,7 @@ func TestOpen_DetectsFormat(t *testing.T) {
 	wantFormat("name\n\n\"\"\nx\n", dump.CSV, `{}`, `{"name":"x"}`)
 }
 
-func TestOpen_RejectsUnsupportedFormats(t *testing.T) {
+func TestOpen_RejectsUnsupportedFormatsAndInvalidOptions(t *testing.T) {
 	wantFormatError := func(file, want string) {
 		t.Helper()
 		_, err := dump.Open(strings.NewReader(file), dump.ReadOptions{})
@@ -137,7 +137,7 @@ func TestProgress_EndsAtTheTotal(t *testing.T) {
 	}
 }
 
-func TestReader_ReportsItemPositions(t *testing.T) {
+func TestReader_ReportsItemPositionsAndFailsAfterClose(t *testing.T) {
 	r := open(t, strings.NewReader("{}\n  {\"a\":1}\n\n{}"), dump.ReadOptions{})
 	for i, want := range []dump.Position{{Off: 0, Line: 1, Col: 1}, {Off: 5, Line: 2, Col: 3}, {Off: 14, Line: 4, Col: 1}} {
 		item, err := r.Next()

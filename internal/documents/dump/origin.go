@@ -57,13 +57,13 @@ func ParseOrigin(name string) (Origin, error) {
 
 // checkOptionsForFormat returns an *OptionError if the option Origin, Path or Keys would have no
 // effect on a file of the detected format.
-func (r *Reader) checkOrigin() error {
+func (r *Reader) checkOptionsForFormat() error {
 	o := &r.opts
 	formatName := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
 	switch {
-	case r.isJSON() && o.Origin == RavenDB:
+	case r.isJSONFormat() && o.Origin == RavenDB:
 		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersionMember}
-	case r.isJSON():
+	case r.isJSONFormat():
 	case o.Path != "":
 		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + formatName}
 	case len(o.Keys) > 0 && r.format == Dump:

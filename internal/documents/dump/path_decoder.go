@@ -33,9 +33,9 @@ type pathDecoder struct {
 
 // container is an array or object that a pathDecoder has entered.
 type container struct {
-	closer         byte
-	holdsDocuments bool // the values in the container are the documents
-	afterValue     bool // a value was just read, so a comma or the closer must follow
+	closer     byte
+	isList     bool // the values in the container are the documents
+	afterValue bool // a value was just read, so a comma or the closer must follow
 }
 
 // splitPath splits a path into names. It also accepts the notation of jq and JSONPath: $.a.b[]
@@ -92,8 +92,8 @@ func (d *pathDecoder) step() (found bool, err error) {
 	top.afterValue, d.key = true, ""
 	switch {
 	case top.closer == '}':
-		return d.enterMember(top.holdsDocuments)
-	case top.holdsDocuments:
+		return d.enterMember(top.isList)
+	case top.isList:
 		return true, nil
 	}
 	return false, d.beginPage(c)
@@ -112,9 +112,9 @@ func (d *pathDecoder) beginPage(c byte) error {
 	return nil
 }
 
-func (d *pathDecoder) push(closer byte, list bool) {
+func (d *pathDecoder) push(closer byte, isList bool) {
 	d.text.advance(1)
-	d.open = append(d.open, container{closer: closer, holdsDocuments: list})
+	d.open = append(d.open, container{closer: closer, isList: isList})
 	if closer == '}' {
 		d.depth++
 	}

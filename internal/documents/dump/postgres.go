@@ -41,7 +41,7 @@ var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 // copyCSV, a + at the end of a line for psqlTable, and \\" or \n before a space for copyText. The
 // last two signs can also occur in plain JSON, so they count only if b is malformed as it is, and
 // well-formed without the wrapping.
-func detectWrapping(b []byte) (w wrapping, header int) {
+func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
 		return psqlTable, found[2]
 	}
@@ -220,14 +220,14 @@ func (r *Reader) unwrap() {
 	if startsWithDump(bytes.TrimLeft(b, blanks)) {
 		return
 	}
-	w, header := detectWrapping(b)
+	w, headerBytes := detectWrapping(b)
 	if w == unwrapped && r.opts.Origin == PostgreSQLCopy {
 		w = copyText
 	}
 	if w == unwrapped {
 		return
 	}
-	r.text.advance(header)
+	r.text.advance(headerBytes)
 	r.text.filter(func(in io.Reader) io.Reader { return newUnwrapper(w, in) })
 	r.wrapping, r.report.Origin = w, PostgreSQL
 	r.log.Add(foreign.Finding{What: wrappingNotes[w]})

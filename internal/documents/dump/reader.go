@@ -149,7 +149,7 @@ func (r *Reader) begin() (Item, error) {
 	if err != nil {
 		return Item{}, r.fail(err)
 	}
-	if !r.originDetected && r.isJSON() {
+	if !r.originDetected && r.isJSONFormat() {
 		r.originDetected = true
 		r.recognize()
 	}

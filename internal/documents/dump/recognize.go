@@ -31,7 +31,7 @@ func rejectNativeFormats(w *window) error {
 // nested in that file. It corrects r.format to what it finds: Array for a nested list, and Lines
 // for several consecutive objects. If the list is in a known envelope, it also sets the origin in
 // the report.
-func (r *Reader) jsonDecoder() decoder {
+func (r *Reader) chooseJSONDecoder() decoder {
 	w, opts := r.text, &r.opts
 	if opts.Path != "" {
 		r.format = Array
@@ -50,7 +50,7 @@ func (r *Reader) jsonDecoder() decoder {
 	if opts.Origin == Elasticsearch {
 		if member(member(b, "hits"), "hits") != nil {
 			opts.Path = "hits.hits"
-			return r.jsonDecoder()
+			return r.chooseJSONDecoder()
 		}
 		action, _ := jsondoc.Parse(first) // for invalid JSON, BulkAction below finds no action
 		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
@@ -66,7 +66,7 @@ func (r *Reader) jsonDecoder() decoder {
 		r.format = Lines
 	}
 	// A PostgreSQL table may have no rows, so an empty input is not truncated.
-	return &sequenceDecoder{text: w, itemBytesMax: opts.ItemBytesMax, started: r.format == Lines && len(b) == 0}
+	return &sequenceDecoder{text: w, itemBytesMax: opts.ItemBytesMax, mayEnd: r.format == Lines && len(b) == 0}
 }
 
 var dialects = map[Origin]foreign.Dialect{

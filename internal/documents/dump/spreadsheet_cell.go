@@ -52,11 +52,11 @@ func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	}
 	switch {
 	case startsFormula(text):
-		return s.appendField(dst, append([]byte{'\''}, text...))
+		return s.appendQuotedIfNeeded(dst, append([]byte{'\''}, text...))
 	case isAutoConverted(text):
 		return s.appendConstant(dst, text)
 	}
-	return s.appendField(dst, text)
+	return s.appendQuotedIfNeeded(dst, text)
 }
 
 // startsFormula reports whether a spreadsheet might evaluate text as a formula. Some spreadsheets
@@ -92,7 +92,7 @@ func isAutoConverted(text []byte) bool {
 // text without showing an apostrophe. text contains no quotes, so the formula is only a constant.
 func (s spreadsheetStyle) appendConstant(dst, text []byte) []byte {
 	if bytes.IndexByte(text, s.delimiter) >= 0 {
-		return s.appendField(dst, append(append([]byte(`="`), text...), '"'))
+		return s.appendQuotedIfNeeded(dst, append(append([]byte(`="`), text...), '"'))
 	}
 	return append(append(append(dst, `="`...), text...), '"')
 }
@@ -107,7 +107,7 @@ func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
 		number = bytes.ReplaceAll(number, []byte{'.'}, []byte{s.decimal})
 	}
 	if bytes.IndexByte(number, s.delimiter) >= 0 {
-		return s.appendField(dst, number)
+		return s.appendQuotedIfNeeded(dst, number)
 	}
 	return append(dst, number...)
 }
@@ -115,7 +115,7 @@ func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
 // appendQuotedIfNeeded appends a cell, and quotes it if it contains a quote, a line break or any
 // common delimiter. It does not check only s.delimiter, because a spreadsheet may split at several
 // delimiters.
-func (s spreadsheetStyle) appendField(dst, cell []byte) []byte {
+func (s spreadsheetStyle) appendQuotedIfNeeded(dst, cell []byte) []byte {
 	if bytes.IndexByte(cell, s.delimiter) < 0 && !bytes.ContainsAny(cell, ",;\t|\"\r\n") {
 		return append(dst, cell...)
 	}

@@ -111,7 +111,7 @@ func (s *SpreadsheetWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	case 'f':
 		return append(dst, "FALSE"...)
 	case '[', '{':
-		return s.style.appendField(dst, s.text)
+		return s.style.appendQuotedIfNeeded(dst, s.text)
 	}
 	return s.style.appendNumber(dst, s.text)
 }

@@ -6,8 +6,8 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // quotes and brackets, and leaves validation to jsondoc. The zero value is ready for the first byte
 // of a value.
 type valueScanner struct {
-	depth   int
-	objects [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
+	depth     int
+	braceBits [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
 	// started is true once the first byte of the value has been scanned.
 	started  bool
 	inString bool // inside a string
@@ -109,9 +109,9 @@ func (s *valueScanner) trackBracket(c byte) bool {
 			return false
 		}
 		word, bit := s.depth/64, uint(s.depth%64)
-		s.objects[word] &^= 1 << bit
+		s.braceBits[word] &^= 1 << bit
 		if isBrace {
-			s.objects[word] |= 1 << bit
+			s.braceBits[word] |= 1 << bit
 		}
 		s.depth++
 		return true
@@ -121,7 +121,7 @@ func (s *valueScanner) trackBracket(c byte) bool {
 		return false
 	}
 	s.depth--
-	if openIsBrace := s.objects[s.depth/64]>>uint(s.depth%64)&1 == 1; openIsBrace != isBrace {
+	if openIsBrace := s.braceBits[s.depth/64]>>uint(s.depth%64)&1 == 1; openIsBrace != isBrace {
 		s.problem = "a bracket of another kind is open"
 		return false
 	}

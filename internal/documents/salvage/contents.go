@@ -72,7 +72,7 @@ func (c *contentIndex) hashAll() error {
 			current, chunkCount = content{number: ref.object.Lo}, 0
 			hash.Reset()
 		}
-		if ref.position != chunkCount {
+		if ref.part != chunkCount {
 			chunkCount = missingChunk
 			return nil
 		}
@@ -151,7 +151,7 @@ func (c *contentIndex) write(outputs map[outputSet]*output) error {
 		if err != nil {
 			return err
 		}
-		if ref.position == 0 {
+		if ref.part == 0 {
 			if err := w.begin(&c.contents[0]); err != nil {
 				return err
 			}

@@ -92,7 +92,7 @@ func (e *exporter) writeRow(f foundRow) error {
 	if sa.dispositions.get(f.ordinal) == inConflict {
 		return e.writeConflictVersion(&d, f.page)
 	}
-	if reason := e.checkBody(&d); reason != "" {
+	if reason := e.decodeBody(&d); reason != "" {
 		sa.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: reason})
 		return nil
 	}
@@ -107,7 +107,7 @@ func (e *exporter) writeRow(f foundRow) error {
 func (e *exporter) writeConflictVersion(d *docrow.Document, pageNo page.No) error {
 	v := docrow.Version{Document: *d, Deleted: len(d.Data) == 0}
 	if !v.Deleted {
-		if reason := e.checkBody(&v.Document); reason != "" {
+		if reason := e.decodeBody(&v.Document); reason != "" {
 			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: pageNo, Reason: "a version in conflict: " + reason})
 			return nil
 		}
@@ -139,7 +139,7 @@ func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *o
 
 // decodeBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
 // returns a description of the problem, or "".
-func (e *exporter) checkBody(d *docrow.Document) string {
+func (e *exporter) decodeBody(d *docrow.Document) string {
 	plain, err := e.salvager.dictionaries.decompress(d.Data)
 	if err != nil {
 		return err.Error()
@@ -167,7 +167,7 @@ func (e *exporter) writeRevisions() error {
 			return err
 		}
 		d := docrow.Decode(r)
-		if reason := e.checkBody(&d); reason != "" {
+		if reason := e.decodeBody(&d); reason != "" {
 			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: ref.page, Reason: "a revision: " + reason})
 			return nil
 		}

@@ -121,7 +121,7 @@ func (e *extensionWriter) writeDeletedRange(ref *rowRef) error {
 // beginDocument makes the document at ref the current owner, if ref is the version that is written
 // to the output. For a document, ref.part is the ordinal of its row.
 func (e *extensionWriter) beginDocument(ref *rowRef) error {
-	disp := e.salvager.dispositions.get(int64(ref.position))
+	disp := e.salvager.dispositions.get(int64(ref.part))
 	out := e.selectOutput(disp)
 	if out == nil || disp == inConflict || e.owner != nil {
 		return nil
@@ -132,7 +132,7 @@ func (e *extensionWriter) beginDocument(ref *rowRef) error {
 	}
 	d := docrow.Decode(r)
 	lists := d.Extensions
-	if e.checkBody(&d) != "" {
+	if e.decodeBody(&d) != "" {
 		return nil // the second pass has reported it
 	}
 	e.owner = &owner{

@@ -63,7 +63,7 @@ func openImages(fsys vfs.FS, dir string, env journal.EnvID) *pageImages {
 
 // readBatch indexes the images of the batch at off, if there is a valid one. It returns the
 // distance to the next offset at which a batch may start.
-func (p *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
+func (p *pageImages) readBatch(file int, off int64, env journal.EnvID) (advanceBytes int64) {
 	f := p.files[file]
 	head, err := f.readAt(off, imagesHeadBytes)
 	if err != nil || len(head) < imagesHeadBytes || binary.LittleEndian.Uint64(head) != imagesMagic {

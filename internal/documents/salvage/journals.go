@@ -26,7 +26,7 @@ func (sa *salvager) applyJournals() error {
 		return sa.initDecryption()
 	}
 	records := sa.findRecords()
-	afterTx := sa.chooseRecords(records)
+	afterTx := sa.chooseReplayStart(records)
 	if err := sa.initDecryption(); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (sa *salvager) findRecords() (all []recordRef) {
 
 // chooseReplayStart returns the transaction after which records are applied, or 0 to apply all of
 // them. Without a header, it also chooses the environment ID from the records.
-func (sa *salvager) chooseRecords(records []recordRef) (afterTx uint64) {
+func (sa *salvager) chooseReplayStart(records []recordRef) (afterTx uint64) {
 	if sa.header == nil {
 		env, others := mostFrequentEnv(records)
 		sa.env = env

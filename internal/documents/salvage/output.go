@@ -81,8 +81,8 @@ func (o *output) close() (OutputReport, error) {
 
 // assemble writes the file under a temporary name, and removes the parts.
 func (o *output) assemble() (size int64, err error) {
-	err = o.finish()
-	defer func() { err = errors.Join(err, o.remove()) }()
+	err = o.finishParts()
+	defer func() { err = errors.Join(err, o.removeParts()) }()
 	if err != nil {
 		return 0, err
 	}
@@ -113,7 +113,7 @@ func (o *output) writeParts(w *appender) error {
 }
 
 // finishParts finishes all parts and waits for their compressors. It is idempotent.
-func (o *output) finish() (err error) {
+func (o *output) finishParts() (err error) {
 	for _, p := range o.parts {
 		if p != nil && !p.finished {
 			err = errors.Join(err, p.finish())
@@ -122,7 +122,7 @@ func (o *output) finish() (err error) {
 	return err
 }
 
-func (o *output) remove() (err error) {
+func (o *output) removeParts() (err error) {
 	for kind, p := range o.parts {
 		if p != nil {
 			err = errors.Join(err, p.remove())
@@ -134,8 +134,8 @@ func (o *output) remove() (err error) {
 
 // abandon stops the goroutines and removes the parts, after an error elsewhere.
 func (o *output) abandon() {
-	_ = o.finish() // the caller reports the original error
-	_ = o.remove()
+	_ = o.finishParts() // the caller reports the original error
+	_ = o.removeParts()
 }
 
 // appender writes to the end of a file.

@@ -118,7 +118,7 @@ func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
 func (o *overlay) advance(v *pageVersion, tx uint64, c journal.Change) error {
 	next := make([]byte, v.pageCount*page.SizeBytes)
 	if c.Kind != journal.New {
-		if err := o.readBlob(&v.current, next); err != nil {
+		if err := o.readContent(&v.current, next); err != nil {
 			return err
 		}
 	}
@@ -153,7 +153,7 @@ func (o *overlay) release(b *pageContent) {
 }
 
 // readContent copies the bytes of b to dst, from memory or from the temporary file.
-func (o *overlay) readBlob(b *pageContent, dst []byte) error {
+func (o *overlay) readContent(b *pageContent, dst []byte) error {
 	if b.bytes != nil {
 		copy(dst, b.bytes)
 		return nil
@@ -220,7 +220,7 @@ func (o *overlay) lastChange(no page.No) uint64 {
 
 // firstPageFrom returns the lowest page number in the overlay that is not less than the given one.
 // It returns false if there is none.
-func (o *overlay) nextPage(no page.No) (page.No, bool) {
+func (o *overlay) firstPageFrom(no page.No) (page.No, bool) {
 	i, _ := slices.BinarySearch(o.order, no)
 	if i == len(o.order) {
 		return 0, false

@@ -28,7 +28,7 @@ type rowRef struct {
 	kind uint64
 	// part is a chunk's index, a segment's start time, the ordinal of a document's row in the scan,
 	// a deleted range's etag, or the hash of a counter group's first name. It is 0 for a revision.
-	position uint64
+	part     uint64
 	rank     uint64  // orders the versions of one part; see versionRank
 	page     page.No // position in the data file of the page or run that holds the row
 	checksum uint64  // checksum of the row, by which rowFinder finds it within the page
@@ -69,19 +69,19 @@ func (r *rowRef) etag() int64 { return int64(^r.rank &^ unusedRank) }
 
 // samePart reports whether r and o refer to versions of the same part.
 func (r *rowRef) samePart(o *rowRef) bool {
-	return r.object == o.object && r.kind == o.kind && r.position == o.position
+	return r.object == o.object && r.kind == o.kind && r.part == o.part
 }
 
 func compareRefs(a, b rowRef) int {
 	return cmp.Or(
 		cmp.Compare(a.object.Hi, b.object.Hi), cmp.Compare(a.object.Lo, b.object.Lo), cmp.Compare(a.kind, b.kind),
-		cmp.Compare(a.position, b.position),
+		cmp.Compare(a.part, b.part),
 		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.checksum, b.checksum),
 	)
 }
 
 func (r *rowRef) append(dst []byte) []byte {
-	for _, n := range [...]uint64{r.object.Hi, r.object.Lo, r.kind, r.position, r.rank, uint64(r.page), r.checksum} {
+	for _, n := range [...]uint64{r.object.Hi, r.object.Lo, r.kind, r.part, r.rank, uint64(r.page), r.checksum} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
 	}
 	return dst
@@ -89,7 +89,7 @@ func (r *rowRef) append(dst []byte) []byte {
 
 func decodeRowRef(src []byte) rowRef {
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
-	return rowRef{object: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), checksum: n(6)}
+	return rowRef{object: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), part: n(3), rank: n(4), page: page.No(n(5)), checksum: n(6)}
 }
 
 // rowRefs holds the references to all extension rows, grouped by the step that writes them.
@@ -117,7 +117,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		if !ok {
 			return "it is no piece of an attachment", nil
 		}
-		ref.object.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
+		ref.object.Lo, ref.part, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
 		rr.chunkBytes += int64(len(c.Data))
 		return "", rr.chunks.add(ref)
 	case countrow.Kind:
@@ -126,7 +126,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 			return "it is no group of counters", nil
 		}
 		ref.object, ref.kind = xxh3.Hash128(document), countersRef
-		ref.position = xxh3.Hash(r.Field(countrow.FieldFirst))
+		ref.part = xxh3.Hash(r.Field(countrow.FieldFirst))
 		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), usage)
 	case seriesrow.SegmentKind:
 		document, key, ok := segmentOwner(r)
@@ -134,7 +134,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 			return "it is no segment of a time series", nil
 		}
 		ref.object, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
-		ref.position = uint64(key.At - timeseries.InstantMin)
+		ref.part = uint64(key.At - timeseries.InstantMin)
 		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), usage)
 	case seriesrow.DeletedKind:
 		document, _, ok := decodeDeletedRange(r)
@@ -142,8 +142,8 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 			return "it is no deleted range of a time series", nil
 		}
 		ref.object, ref.kind = xxh3.HashString128(document), deletedRangeRef
-		ref.position = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
-		ref.rank = versionRank(ref.position, usage)
+		ref.part = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
+		ref.rank = versionRank(ref.part, usage)
 	default:
 		return "", nil
 	}
@@ -160,7 +160,7 @@ func (rr *rowRefs) addDocument(f foundRow) error {
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
 		return nil
 	}
-	return rr.documents.add(rowRef{object: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
+	return rr.documents.add(rowRef{object: idHash(f.row), kind: documentRef, part: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
 }
 
 // countersOwner returns the lowercase ID of the document that a counter group belongs to. The row

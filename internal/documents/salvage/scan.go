@@ -154,30 +154,30 @@ func (s *scan) readFromFile(no page.No) ([]byte, error) {
 
 // verify reads the page or run at the given position, and verifies or decrypts it as the page with
 // the number claimedNo. The two numbers differ only for a misplaced page.
-func (s *scan) verify(at, claimed page.No) ([]byte, error) {
-	run, err := s.data.readPage(at)
+func (s *scan) verify(position, claimedNo page.No) ([]byte, error) {
+	run, err := s.data.readPage(position)
 	if err != nil {
 		return nil, err
 	}
 	if page.OverflowBytes(run) > page.OverflowBytesMax {
-		return nil, &page.ChecksumError{No: at, Reason: page.BadSize}
+		return nil, &page.ChecksumError{No: position, Reason: page.BadSize}
 	}
 	if n := page.RunLen(run); n > 1 {
-		if page.No(n) > s.data.pageCount()-at {
+		if page.No(n) > s.data.pageCount()-position {
 			return nil, errTruncated
 		}
-		if run, err = s.data.readRun(at, n); err != nil {
+		if run, err = s.data.readRun(position, n); err != nil {
 			return nil, err
 		}
 	}
 	if s.opener == nil {
-		return run, page.Verify(run, claimed)
+		return run, page.Verify(run, claimedNo)
 	}
 	if cap(s.frame) < len(run) {
 		s.frame = make([]byte, len(run))
 	}
 	plaintext := s.frame[:len(run)]
-	return plaintext, s.opener.OpenPage(plaintext, run, claimed)
+	return plaintext, s.opener.OpenPage(plaintext, run, claimedNo)
 }
 
 func isBlank(p []byte) bool {
@@ -244,9 +244,9 @@ func (s *scan) markRunCovered(no, pages page.No, run []byte) {
 // isOverwritten reports whether the overlay has a newer version of some page inside the run, which
 // makes the run obsolete.
 func (s *scan) isOverwritten(no page.No, run []byte) bool {
-	inner, ok := s.overlay.nextPage(no + 1)
+	inner, ok := s.overlay.firstPageFrom(no + 1)
 	end := no + page.No(len(run)/page.SizeBytes)
-	for ; ok && inner < end; inner, ok = s.overlay.nextPage(inner + 1) {
+	for ; ok && inner < end; inner, ok = s.overlay.firstPageFrom(inner + 1) {
 		if s.overlay.lastChange(inner) > page.Tx(run) {
 			return true
 		}

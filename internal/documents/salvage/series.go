@@ -114,7 +114,7 @@ func (w *seriesWriter) end() error {
 
 // write writes the live entries of a segment whose keys are less than endKey, or all live entries
 // if endKey is nil.
-func (w *seriesWriter) write(s *segment, until *timeseries.Key) error {
+func (w *seriesWriter) write(s *segment, endKey *timeseries.Key) error {
 	c := s.Cursor()
 	for c.Next() {
 		e := c.Entry()
@@ -122,7 +122,7 @@ func (w *seriesWriter) write(s *segment, until *timeseries.Key) error {
 		if w.kind == timeseries.Incremental {
 			key.Tag = e.Tag
 		}
-		if until != nil && key.Compare(*until) >= 0 {
+		if endKey != nil && key.Compare(*endKey) >= 0 {
 			break
 		}
 		if e.Dead {

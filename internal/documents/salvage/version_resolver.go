@@ -36,14 +36,14 @@ const (
 	unusedBit     = 2 // the row was found in unused space
 	conflictBit   = 4 // a version of a document in conflict
 	extensionsBit = 8 // a conflicting version that lists extensions
-	flagBits      = 4
+	flagBitCount  = 4
 
 	entryBytes = 32
 )
 
 // add records a row.
 func (r *versionResolver) add(f foundRow) error {
-	bits := uint64(f.ordinal) << flagBits
+	bits := uint64(f.ordinal) << flagBitCount
 	switch f.row.Kind() {
 	case docrow.TombstoneKind:
 		bits |= tombstoneBit
@@ -108,8 +108,8 @@ func (r *versionResolver) spill() error {
 //   - All other rows are superseded.
 //
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
-func (r *versionResolver) resolve(rows int64) (dispositions, error) {
-	result := newDispositions(rows)
+func (r *versionResolver) resolve(rowCount int64) (dispositions, error) {
+	result := newDispositions(rowCount)
 	if r.spilledRows == 0 {
 		decide(r.rows, result)
 		return result, nil
@@ -219,7 +219,7 @@ func decideConflict(rows []versionEntry, result dispositions) {
 	}
 }
 
-func (e versionEntry) ordinal() int64 { return int64(e.bits >> flagBits) }
+func (e versionEntry) ordinal() int64 { return int64(e.bits >> flagBitCount) }
 
 func (r *versionResolver) close() error { return r.temp.close() }
 
@@ -236,7 +236,7 @@ const (
 // dispositions holds the disposition of every row, indexed by ordinal, in two bits each.
 type dispositions []uint8
 
-func newDispositions(rows int64) dispositions { return make(dispositions, (rows+3)/4) }
+func newDispositions(rowCount int64) dispositions { return make(dispositions, (rowCount+3)/4) }
 
 func (d dispositions) set(ordinal int64, to disposition) {
 	d[ordinal/4] |= uint8(to) << (ordinal % 4 * 2)

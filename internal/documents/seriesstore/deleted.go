@@ -56,7 +56,7 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *r
 		}
 	}
 	err = s.deletedRanges.Put(tx, [][]byte{
-		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}), seriesrow.AppendLast(nil, tombstone.to, tombstone.round),
+		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}), seriesrow.AppendRangeEnd(nil, tombstone.to, tombstone.round),
 	})
 	if err != nil {
 		return err

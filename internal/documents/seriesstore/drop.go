@@ -35,13 +35,13 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 			return err
 		}
 	}
-	return s.dropRecords(tx, seriesrow.AppendDocument(nil, document))
+	return s.dropRecords(tx, seriesrow.AppendDocumentPrefix(nil, document))
 }
 
 // DropEmptyRecords deletes the records of a document's series that have no entries left.
 func (s *Store) DropEmptyRecords(tx *storage.WriteTx, document []byte) error {
 	var empty [][]byte // collected first, because the tree must not change during iteration
-	for r, err := range s.scanRecords(tx, seriesrow.AppendDocument(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
+	for r, err := range s.scanRecords(tx, seriesrow.AppendDocumentPrefix(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
 		if err != nil {
 			return err
 		}
@@ -103,7 +103,7 @@ func hasRollups(tx storage.Tx, seriesKey []byte) (bool, error) {
 		return false, nil
 	}
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
-	prefix := append(seriesrow.AppendDocument(nil, []byte(document)), timeseries.RollupName(name, "")...)
+	prefix := append(seriesrow.AppendDocumentPrefix(nil, []byte(document)), timeseries.RollupName(name, "")...)
 	c := tree.Cursor()
 	return c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix), c.Err()
 }
@@ -121,7 +121,7 @@ func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 			keys = append(keys, append(bytes.Clone(row.Field(seriesrow.FieldSeriesKey)), row.Field(seriesrow.FieldKey)...))
 			// A corrupt segment is deleted too; only its round is unknown.
 			if segment, err := timeseries.Open(row.Field(seriesrow.FieldData)); err == nil {
-				s.writer.round = max(s.writer.round, segment.Round())
+				s.writer.round = max(s.writer.round, segment.MaxRound())
 			}
 			if len(keys) == dropRowsBatch {
 				break

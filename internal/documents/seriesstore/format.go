@@ -35,10 +35,10 @@ const (
 	offEntries        = 1
 	offStart          = 9
 	offEnd            = 17
-	offTouchedFrom    = 25
-	offTouchedTo      = 33
+	offChangedFrom    = 25
+	offChangedTo      = 33
 	offFingerprint    = 41
-	offCollection     = 45
+	offCollectionLen  = 45
 	recordHeaderBytes = 47
 )
 

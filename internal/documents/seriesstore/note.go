@@ -41,17 +41,17 @@ func loadNote(tx storage.Tx, seriesKey []byte) (note, error) {
 	if _, ok := tx.Tree(notesTree); !ok {
 		return note{}, nil
 	}
-	shared, err := readNote(tx, allSeriesKey)
+	shared, err := readStoredNote(tx, allSeriesKey)
 	if err != nil {
 		return note{}, err
 	}
-	n, err := readNote(tx, seriesKey)
+	n, err := readStoredNote(tx, seriesKey)
 	n.round = max(n.round, shared.round)
 	return n, err
 }
 
 // readStoredNote returns the note under key as it is stored, or the zero note if there is none.
-func readNote(tx storage.Tx, key []byte) (note, error) {
+func readStoredNote(tx storage.Tx, key []byte) (note, error) {
 	tree, ok := tx.Tree(notesTree)
 	if !ok {
 		return note{}, nil
@@ -68,7 +68,7 @@ func readNote(tx storage.Tx, key []byte) (note, error) {
 
 // updateNote applies change to a note, and deletes the note if it becomes empty.
 func updateNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
-	old, err := readNote(tx, key)
+	old, err := readStoredNote(tx, key)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (s *Store) DropPendingNames(tx *storage.WriteTx, document []byte) error {
 		return nil
 	}
 	var seriesKeys [][]byte // collected first, because the tree must not change during iteration
-	prefix := seriesrow.AppendDocument(nil, document)
+	prefix := seriesrow.AppendDocumentPrefix(nil, document)
 	c := tree.Cursor()
 	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {
 		if len(c.Value()) > noteHeaderBytes {

@@ -29,7 +29,7 @@ type SegmentProbe struct {
 // Entries have no change vectors of their own. One write that is not settled therefore excludes its
 // entire segment.
 func (s *Store) SettledSegments(
-	tx storage.Tx, from []byte, segmentsMax int, settled changevector.Vector,
+	tx storage.Tx, from []byte, segmentsMax int, settledVector changevector.Vector,
 ) (probes []SegmentProbe, next []byte, err error) {
 	for row, err := range s.segments.Ascend(tx, "", from) {
 		if err != nil {
@@ -48,7 +48,7 @@ func (s *Store) SettledSegments(
 			return nil, nil, err
 		}
 		local := vector.Local()
-		order := changevector.Compare(local, settled)
+		order := changevector.Compare(local, settledVector)
 		isSettled := len(local) > 0 && (order == changevector.Before || order == changevector.Equal)
 		if isSettled && segment.Live() > 0 {
 			document, name, _ := seriesrow.SplitSeriesKey(seriesKey)

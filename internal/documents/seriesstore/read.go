@@ -29,7 +29,7 @@ type RowVersion struct {
 // lowercase ID. The sequence stops at the first error.
 func (s *Store) RowVersions(tx storage.Tx, document []byte) iter.Seq2[RowVersion, error] {
 	return func(yield func(RowVersion, error) bool) {
-		prefix := seriesrow.AppendDocument(nil, document)
+		prefix := seriesrow.AppendDocumentPrefix(nil, document)
 		for _, t := range [...]struct {
 			table        *table.Table
 			etag, vector int
@@ -145,7 +145,7 @@ func (s *Store) SegmentRows(tx storage.Tx, after int64) (table.Sequence, error) 
 }
 
 // DeletedRangeRows is like SegmentRows, for deleted ranges.
-func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) {
+func (s *Store) DeletedRangeRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.deletedRanges.Sequence(tx, etagIndex, uint64(after)+1)
 }
 

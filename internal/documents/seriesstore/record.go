@@ -57,11 +57,11 @@ func decodeRecord(seriesKey, value []byte) (Record, error) {
 	instant := func(off int) timeseries.Instant { return timeseries.Instant(binary.BigEndian.Uint64(value[off:])) }
 	r := Record{
 		Document: document, Entries: int(binary.BigEndian.Uint64(value[offEntries:])),
-		Start: instant(offStart), End: instant(offEnd), changedSinceRollup: span{from: instant(offTouchedFrom), to: instant(offTouchedTo)},
+		Start: instant(offStart), End: instant(offEnd), changedSinceRollup: span{from: instant(offChangedFrom), to: instant(offChangedTo)},
 		ruleFingerprint: binary.BigEndian.Uint32(value[offFingerprint:]),
 	}
 	rest := value[recordHeaderBytes:]
-	n := int(binary.BigEndian.Uint16(value[offCollection:]))
+	n := int(binary.BigEndian.Uint16(value[offCollectionLen:]))
 	if n > len(rest) {
 		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name of the collection is cut off"}
 	}
@@ -96,7 +96,7 @@ func (s *Store) loadRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error
 // Records yields the records of a document's series, ordered by lowercase name. The sequence stops
 // at the first error.
 func (s *Store) Records(tx storage.Tx, document []byte) iter.Seq2[Record, error] {
-	return s.scanRecords(tx, seriesrow.AppendDocument(nil, document), false, func(r *Record) bool { return r.Document == string(document) })
+	return s.scanRecords(tx, seriesrow.AppendDocumentPrefix(nil, document), false, func(r *Record) bool { return r.Document == string(document) })
 }
 
 // AllRecords yields the records of all documents in key order, including the records of series
@@ -111,14 +111,14 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 
 // scanRecords yields the records whose series keys are at least startKey, as long as inRange
 // accepts them. It skips series without entries unless includeEmpty is set.
-func (s *Store) scanRecords(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
+func (s *Store) scanRecords(tx storage.Tx, startKey []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		tree, ok := tx.Tree(recordsTree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
-		for ok := c.Seek(from); ok; ok = c.Next() {
+		for ok := c.Seek(startKey); ok; ok = c.Next() {
 			r, err := decodeRecord(c.Key(), c.Value())
 			if err == nil && !inRange(&r) {
 				return

@@ -89,7 +89,7 @@ func (s *Store) add(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry
 func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Instant) (WriteResult, error) {
 	result, err := s.applyChange(tx, id, span{from: from, to: to}, modeDelete, func(series *timeseries.Series) (timeseries.Change, error) {
 		change, err := series.Delete(from, to)
-		s.writer.round = max(s.writer.round, change.Round)
+		s.writer.round = max(s.writer.round, change.MaxRound)
 		return change, err
 	})
 	if err != nil || !result.Changed {
@@ -118,44 +118,44 @@ const (
 func (m writeMode) keepsRollups() bool { return m == modeRetention || m == modeRepair }
 
 // clearsSpan reports whether the change removes all entries in its span, and adds none.
-func (m writeMode) onlyRemoves() bool { return m == modeDelete || m == modeRetention }
+func (m writeMode) clearsSpan() bool { return m == modeDelete || m == modeRetention }
 
 // applyChange calls fn to change the entries of a series within affectedSpan, and updates the
 // series' record to match. If the mode clears that span, and the span covers the whole series,
 // applyChange removes the series without calling fn. A series that is left without live entries
 // loses its segments; see finishEmptySeries.
-func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode writeMode, fn changeFunc) (WriteResult, error) {
+func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, affectedSpan span, mode writeMode, fn changeFunc) (WriteResult, error) {
 	w := s.resetWriter(tx, id)
 	n, err := loadNote(tx, w.seriesKey)
 	if err != nil {
 		return WriteResult{}, err
 	}
 	w.round = n.round
-	r, exists, err := s.loadOrInitRecord(tx, w.seriesKey, id, touched)
+	r, exists, err := s.loadOrInitRecord(tx, w.seriesKey, id, affectedSpan)
 	if err != nil {
 		return WriteResult{}, err
 	}
 	if !exists && mode == modeReplicate && n.name != "" {
 		r.Name = n.name
 	}
-	if mode.onlyRemoves() {
-		touched.to = min(touched.to, r.End)
+	if mode.clearsSpan() {
+		affectedSpan.to = min(affectedSpan.to, r.End)
 		// Only a delete is clamped to the first live entry. Retention must also remove the dead
 		// entries before it.
 		if mode == modeDelete {
-			touched.from = max(touched.from, r.Start)
+			affectedSpan.from = max(affectedSpan.from, r.Start)
 		}
-		if !exists || touched.empty() {
+		if !exists || affectedSpan.empty() {
 			return WriteResult{Name: r.Name}, nil
 		}
-		if touched.from <= r.Start && touched.to == r.End {
+		if affectedSpan.from <= r.Start && affectedSpan.to == r.End {
 			return s.removeSeries(tx, w, &r, mode)
 		}
 	}
 	kind := timeseries.KindOf(id.Name)
 	series := s.series[kind]
-	series.Round = w.round
-	liveBefore, err := countLiveTimes(series.View, kind, touched)
+	series.MinRound = w.round
+	liveBefore, err := countLiveTimes(series.View, kind, affectedSpan)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -163,7 +163,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	if err != nil || change.Segments == 0 {
 		return WriteResult{Name: r.Name}, err
 	}
-	liveAfter, err := countLiveTimes(series.View, kind, touched)
+	liveAfter, err := countLiveTimes(series.View, kind, affectedSpan)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -172,7 +172,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	}
 	r.Entries += liveAfter - liveBefore
 	if !mode.keepsRollups() {
-		r.changedSinceRollup = r.changedSinceRollup.union(touched)
+		r.changedSinceRollup = r.changedSinceRollup.union(affectedSpan)
 	}
 	result := WriteResult{
 		Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector),
@@ -187,7 +187,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 		}
 		return result, err
 	}
-	if err := r.updateBounds(series.View, touched, mode); err != nil {
+	if err := r.updateBounds(series.View, affectedSpan, mode); err != nil {
 		return result, err
 	}
 	return result, s.putRecord(tx, w.seriesKey, &r)
@@ -224,19 +224,19 @@ func countLiveTimes(v timeseries.View, kind timeseries.Kind, within span) (int, 
 }
 
 // updateBounds updates Start and End after a change within affectedSpan.
-func (r *Record) updateBounds(v timeseries.View, touched span, mode writeMode) error {
+func (r *Record) updateBounds(v timeseries.View, affectedSpan span, mode writeMode) error {
 	if mode == modeAppend {
-		r.Start, r.End = min(r.Start, touched.from), max(r.End, touched.to)
+		r.Start, r.End = min(r.Start, affectedSpan.from), max(r.End, affectedSpan.to)
 		return nil
 	}
-	if touched.from <= r.Start {
+	if affectedSpan.from <= r.Start {
 		first, _, err := v.First()
 		if err != nil {
 			return err
 		}
 		r.Start = first.At
 	}
-	if touched.to >= r.End {
+	if affectedSpan.to >= r.End {
 		last, _, err := v.StartOfLastN(1)
 		if err != nil {
 			return err
@@ -279,7 +279,7 @@ type segmentWriter struct {
 	// into the next segment written
 	replacedVector []byte
 	remoteVector   []byte // change vector of the remote row being merged; nil for local writes
-	round          uint32 // round for new entries; see timeseries.Series.Round
+	round          uint32 // round for new entries; see timeseries.Series.MinRound
 }
 
 // Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's

@@ -151,13 +151,13 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 			from timeseries.Instant
 			key  string
 		}
-		parts := map[bucketKey][]timeseries.Entry{}
+		entriesByBucket := map[bucketKey][]timeseries.Entry{}
 		for _, e := range list {
-			p := bucketKey{from: e.At - (e.At % (3600 * second))}
+			key := bucketKey{from: e.At - (e.At % (3600 * second))}
 			if q.ByTag {
-				p.key = e.Tag
+				key.key = e.Tag
 			}
-			parts[p] = append(parts[p], e)
+			entriesByBucket[key] = append(entriesByBucket[key], e)
 		}
 		s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 		if _, err := s.Append(list); err != nil {
@@ -169,24 +169,24 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%v", err)
 			}
-			part := parts[bucketKey{b.From, b.Key}]
-			if b.To != b.From+3600*second || b.Entries != len(part) || n > 0 && b.From <= prev.From && b.Key <= prev.Key {
-				t.Fatalf("bucket %+v after %+v, want %d entries", b, prev, len(part))
+			bucketEntries := entriesByBucket[bucketKey{b.From, b.Key}]
+			if b.To != b.From+3600*second || b.Entries != len(bucketEntries) || n > 0 && b.From <= prev.From && b.Key <= prev.Key {
+				t.Fatalf("bucket %+v after %+v, want %d entries", b, prev, len(bucketEntries))
 			}
 			for column, count := range b.Counts {
 				var got []float64
 				for _, results := range b.Results {
 					got = append(got, results[column])
 				}
-				want := naiveMeasures(part, column, q.Scale)
+				want := naiveMeasures(bucketEntries, column, q.Scale)
 				if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 1e-9)); diff != "" || float64(count) != want[6] {
 					t.Fatalf("column %d (-want +got):\n%s", column, diff)
 				}
 			}
 			n, prev = n+1, b
 		}
-		if n != len(parts) {
-			t.Fatalf("%d buckets, want %d", n, len(parts))
+		if n != len(entriesByBucket) {
+			t.Fatalf("%d buckets, want %d", n, len(entriesByBucket))
 		}
 	})
 }

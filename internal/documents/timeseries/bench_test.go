@@ -11,7 +11,7 @@ import (
 
 // seriesGenerators generate the values of typical series. Benchmarks that need only one series use
 // the random walk, at index 1.
-var shapes = []struct {
+var seriesGenerators = []struct {
 	name     string
 	generate func(r *rand.Rand, i int, prev []float64) []float64
 }{
@@ -56,7 +56,7 @@ func generateEntries(n int, next func(*rand.Rand, int, []float64) []float64) []t
 // BenchmarkAppend builds segments in memory. plainB/entry is the uncompressed size: 8 bytes for the
 // time, and 8 for each value.
 func BenchmarkAppend(b *testing.B) {
-	for _, shape := range shapes {
+	for _, shape := range seriesGenerators {
 		list := generateEntries(10_000, shape.generate)
 		b.Run("shape="+shape.name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -74,7 +74,7 @@ func BenchmarkAppend(b *testing.B) {
 						builder.Append(e)
 					}
 				}
-				total += builder.Bytes()
+				total += builder.SizeBytes()
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(list)), "ns/entry")
 			b.ReportMetric(float64(total)/float64(len(list)), "B/entry")
@@ -87,7 +87,7 @@ func BenchmarkAppend(b *testing.B) {
 // uncompressed, as 8 bytes of time and 8 of value. "Plain" here means uncompressed, not the kind of
 // series.
 func BenchmarkPlain(b *testing.B) {
-	list := generateEntries(10_000, shapes[1].generate)
+	list := generateEntries(10_000, seriesGenerators[1].generate)
 	var buf []byte
 	b.Run("do=append", func(b *testing.B) {
 		for b.Loop() {
@@ -117,7 +117,7 @@ func BenchmarkPlain(b *testing.B) {
 
 // BenchmarkRead reads all entries of a series.
 func BenchmarkRead(b *testing.B) {
-	for _, shape := range shapes {
+	for _, shape := range seriesGenerators {
 		list := generateEntries(10_000, shape.generate)
 		store := &memoryStore{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
@@ -151,7 +151,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 			b.ReportAllocs()
 			store := &memoryStore{}
 			s := timeseries.NewSeries(store, timeseries.Plain)
-			if _, err := s.Append(generateEntries(10_000, shapes[1].generate)); err != nil {
+			if _, err := s.Append(generateEntries(10_000, seriesGenerators[1].generate)); err != nil {
 				b.Fatal(err)
 			}
 			at := start + 10_000*second
@@ -170,7 +170,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 // BenchmarkSummary compares summarizing a series from its segment headers with decoding it.
 func BenchmarkSummary(b *testing.B) {
 	s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
-	list := generateEntries(100_000, shapes[1].generate)
+	list := generateEntries(100_000, seriesGenerators[1].generate)
 	if _, err := s.Append(list); err != nil {
 		b.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func BenchmarkSummary(b *testing.B) {
 // The sizes must stay within the figures in docs/adr/0016-time-series-segments.md.
 func TestSegment_BytesPerEntry(t *testing.T) {
 	limits := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
-	for _, shape := range shapes {
+	for _, shape := range seriesGenerators {
 		store := &memoryStore{}
 		list := generateEntries(10_000, shape.generate)
 		_, err := timeseries.NewSeries(store, timeseries.Plain).Append(list)

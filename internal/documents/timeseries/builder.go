@@ -47,7 +47,7 @@ func (b *Builder) Resume(s Segment) {
 func (b *Builder) Len() int { return b.header.entries }
 
 // SizeBytes returns the current encoded size of the segment.
-func (b *Builder) Bytes() int {
+func (b *Builder) SizeBytes() int {
 	return b.header.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
 }
 
@@ -74,7 +74,7 @@ func (b *Builder) Append(e Entry) bool {
 	}
 	saved := b.clone()
 	b.add(e, tag, found)
-	if b.Bytes() <= SegmentBytesMax {
+	if b.SizeBytes() <= SegmentBytesMax {
 		return true
 	}
 	invariant.Assert(saved.header.entries > 0, "an entry does not fit into an empty segment")
@@ -99,7 +99,7 @@ func (b *Builder) AppendTo(dst []byte) []byte {
 
 // sizeBound returns an upper bound for the size of the segment after adding e.
 func (b *Builder) sizeBound(e Entry, tagFound bool) int {
-	bound := b.Bytes() + (shapeBits+timeBitsMax+len(e.Values)*valueBitsMax)/8 + 1
+	bound := b.SizeBytes() + (shapeBits+timeBitsMax+len(e.Values)*valueBitsMax)/8 + 1
 	bound += max(0, len(e.Values)-len(b.columns)) * columnBytes
 	if !tagFound {
 		bound += 1 + len(e.Tag)

@@ -114,7 +114,7 @@ func (c *Configuration) Normalize() error {
 			return fmt.Errorf("collection %q: %w", name, err)
 		}
 	}
-	return c.checkNames()
+	return c.checkValueNames()
 }
 
 // SetPolicy adds a policy, or replaces the one with the same name, and normalizes c.

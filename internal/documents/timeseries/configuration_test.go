@@ -58,7 +58,7 @@ func TestConfiguration_RoundTripsClientJSON(t *testing.T) {
 	}
 }
 
-func TestConfiguration_SortsByAggregation(t *testing.T) {
+func TestConfiguration_SortsPoliciesAndAddsDefaultRawPolicy(t *testing.T) {
 	c := newConfiguration(timeseries.TimeValue{},
 		policy("ByYear", timeseries.Unlimited(), months(12)), policy("ByDay", months(24), days(1)),
 		policy("ByMonth", timeseries.Unlimited(), months(1)), policy("ByHour", days(60), seconds(3600)))
@@ -119,7 +119,7 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	checkNormalize(newConfiguration(noRawPolicy, policy("ByDay", days(32), days(1)), policy("ByMonth", unlimited, months(1))), "")
 }
 
-func TestConfiguration_ChangesOnePolicy(t *testing.T) {
+func TestConfiguration_SetsAndRemovesPolicies(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{}
 	must(t, c.SetPolicy(policy("ByHour", days(1), seconds(3600))))
 	must(t, c.SetPolicy(policy("ByMinute", seconds(3600), seconds(60))))
@@ -156,7 +156,7 @@ func TestConfiguration_WritesListsNotNull(t *testing.T) {
 	}
 }
 
-func TestConfiguration_NamesValuesOnce(t *testing.T) {
+func TestConfiguration_ReplacesValueNamesOnlyWithUpdate(t *testing.T) {
 	var c timeseries.Configuration
 	must(t, c.NameValues("Users", "HR", []string{"bpm"}, false))
 	if err := c.NameValues("users", "hr", []string{"x"}, false); err == nil {
@@ -217,7 +217,7 @@ func TestInterval_Saturates(t *testing.T) {
 	}
 }
 
-func TestInterval_JSON(t *testing.T) {
+func TestInterval_RoundTripsJSONAndUnitParsesNames(t *testing.T) {
 	wantRoundTrip := func(text string, want time.Duration) {
 		t.Helper()
 		var i timeseries.Interval

@@ -17,7 +17,7 @@ type Cursor struct {
 	values  [ValuesMax]float64
 	entry   Entry
 	// tagIndex is the 1-based index in tags of the entry's tag, or 0 if the entry has no tag.
-	tag        int
+	tagIndex   int
 	valueCount int // number of values in the entry; 0 if it is dead
 	// step is the number of milliseconds from the previous entry to the current one.
 	step        int64
@@ -40,7 +40,7 @@ func (c *Cursor) reset(s Segment) {
 		c.columns[i] = columnState{previous: math.Float64bits(column.First)}
 	}
 	c.entry = Entry{At: s.header.start}
-	c.tag, c.valueCount, c.step, c.entriesRead, c.err = 0, 0, 0, 0, nil
+	c.tagIndex, c.valueCount, c.step, c.entriesRead, c.err = 0, 0, 0, 0, nil
 	c.entry.Round = 0
 }
 
@@ -97,24 +97,24 @@ func (c *Cursor) readShape() {
 		}
 		values, tag = int(c.bits.read(shapeValuesBits)), int(c.bits.read(shapeTagBits))
 	}
-	c.valueCount, c.tag = values, tag
+	c.valueCount, c.tagIndex = values, tag
 	switch {
 	case c.valueCount > c.segment.header.columnCount:
 		c.valueCount = 0
 		c.fail("entry with more values than columns")
-	case c.tag > len(c.tags):
+	case c.tagIndex > len(c.tags):
 		c.fail("entry with an unknown tag")
-	case c.tag == 0:
+	case c.tagIndex == 0:
 		c.entry.Tag = ""
 	default:
-		c.entry.Tag = c.tags[c.tag-1]
+		c.entry.Tag = c.tags[c.tagIndex-1]
 	}
 }
 
 // readRound sets the current round from the tag field of a round marker. The field holds the round
 // itself, or longRound if the round follows in 32 bits.
-func (c *Cursor) readRound(round int) {
-	if c.entry.Round = uint32(round); round == longRound {
+func (c *Cursor) readRound(tagField int) {
+	if c.entry.Round = uint32(tagField); tagField == longRound {
 		c.entry.Round = uint32(c.bits.read(32))
 	}
 }
@@ -144,11 +144,11 @@ func (c *Cursor) readValue(state *columnState) float64 {
 	case !c.bits.readBit():
 		return math.Float64frombits(state.previous)
 	case !c.bits.readBit():
-		c.readWindow(state)
+		c.readXORBits(state)
 	case !c.bits.readBit():
 		state.leading = int(c.bits.read(leadingBits))
 		state.width = int(c.bits.read(widthBits)) + 1
-		c.readWindow(state)
+		c.readXORBits(state)
 	default:
 		c.readDecimal(state)
 	}
@@ -157,7 +157,7 @@ func (c *Cursor) readValue(state *columnState) float64 {
 
 // readXORBits reads as many bits as the column's window is wide, and XORs them into the column's
 // previous value at the window's position.
-func (c *Cursor) readWindow(state *columnState) {
+func (c *Cursor) readXORBits(state *columnState) {
 	if state.width == 0 || state.leading+state.width > 64 {
 		c.fail("window of a value")
 		return
@@ -179,7 +179,7 @@ func (c *Cursor) readDecimal(state *columnState) {
 // finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
 	h := c.segment.header
-	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tag != h.lastTag ||
+	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tagIndex != h.lastTag ||
 		c.entry.Round != h.lastRound || c.bits.off != h.streamBits {
 		c.fail("the stream ends elsewhere than the head says")
 	}

@@ -38,17 +38,17 @@ func fillGaps(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error
 // fillGap yields the interpolated buckets between before and after. It returns false if the
 // consumer has stopped, or on an error.
 func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (bool, error) {
-	steps := 1 // number of frames from before to after
+	distance := 1 // number of frames from before to after
 	for from := before.To; from < after.From; from = q.Frame.Next(from) {
-		if steps++; steps > BucketsMax {
-			return false, &LimitError{What: "time frames to interpolate in one gap", Got: steps, Max: BucketsMax}
+		if distance++; distance > BucketsMax {
+			return false, &LimitError{What: "time frames to interpolate in one gap", Got: distance, Max: BucketsMax}
 		}
 	}
 	from := before.To
-	for i := 1; i < steps; i++ {
+	for i := 1; i < distance; i++ {
 		b := Bucket{From: from, To: q.Frame.Next(from), Counts: make([]int, min(len(before.Counts), len(after.Counts)))}
 		for j := range q.Measures {
-			b.Results = append(b.Results, interpolate(before.Results[j], after.Results[j], i, steps, q.Measures[j], q.Fill))
+			b.Results = append(b.Results, interpolate(before.Results[j], after.Results[j], i, distance, q.Measures[j], q.Fill))
 		}
 		if !yield(b, nil) {
 			return false, nil
@@ -62,18 +62,18 @@ func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (boo
 // after are the results of the non-empty frames around the gap, which are distance frames apart.
 // The empty frame comes i frames after the earlier of the two. Columns that only one side has are
 // omitted, and a Count measure is 0.
-func interpolate(a, b []float64, i, steps int, m Measure, mode Fill) []float64 {
-	list := make([]float64, min(len(a), len(b)))
+func interpolate(before, after []float64, i, distance int, m Measure, mode Fill) []float64 {
+	list := make([]float64, min(len(before), len(after)))
 	for j := range list {
 		switch {
 		case m.Kind == Count:
 			list[j] = 0
-		case mode == FillLast, mode == FillNearest && 2*i <= steps:
-			list[j] = a[j]
+		case mode == FillLast, mode == FillNearest && 2*i <= distance:
+			list[j] = before[j]
 		case mode == FillLinear:
-			list[j] = a[j] + (b[j]-a[j])*float64(i)/float64(steps)
+			list[j] = before[j] + (after[j]-before[j])*float64(i)/float64(distance)
 		default:
-			list[j] = b[j]
+			list[j] = after[j]
 		}
 	}
 	return list

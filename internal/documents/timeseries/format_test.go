@@ -65,7 +65,7 @@ const segmentHex = "0101060005000000000000000000a1bb0d00010000000000010a01" +
 
 // TestFormat_BytesWithRounds is like TestFormat_Bytes, for version 2. Round 2 fits into the round
 // marker, and round 300 needs the 32-bit form.
-func TestFormat_BytesOfRounds(t *testing.T) {
+func TestFormat_BytesWithRounds(t *testing.T) {
 	data := buildSegment(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
 		timeseries.Entry{At: 1000, Values: []float64{1}, Round: 2},

@@ -51,18 +51,18 @@ func (in *Incoming) Keys(kind Kind) (first, last Key) {
 //     written.
 //   - The incoming segment is stored unchanged if it ends before the next local segment starts, and
 //     either extends the local segment with the same key or overlaps no local segment.
-func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
-	first, last := in.Keys(s.kind)
+func (s *Series) MergeIncoming(incoming *Incoming) (Change, error) {
+	first, last := incoming.Keys(s.kind)
 	target, err := seekSegment(s.store, first)
 	if err != nil {
 		return Change{}, err
 	}
-	if target.ok && target.key == first && in.entries == nil && target.segment.extends(in.Segment) {
+	if target.ok && target.key == first && incoming.entries == nil && target.segment.extends(incoming.Segment) {
 		return Change{}, nil
 	}
-	storeAsIs := in.entries == nil &&
+	storeAsIs := incoming.entries == nil &&
 		(!target.ok || target.key.Compare(last) > 0 || target.lastKey(s.kind).Compare(first) < 0 ||
-			target.key == first && in.extends(target.segment))
+			target.key == first && incoming.extends(target.segment))
 	if storeAsIs && target.ok && target.key.Compare(first) <= 0 {
 		next, _, err := keyOrNil(s.store.After(target.key))
 		if err != nil {
@@ -71,19 +71,19 @@ func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
 		storeAsIs = next == nil || next.Compare(last) > 0
 	}
 	if !storeAsIs {
-		entries := in.entries
+		entries := incoming.entries
 		if entries == nil {
-			if entries, err = in.decode(); err != nil {
+			if entries, err = incoming.decode(); err != nil {
 				return Change{}, err
 			}
 		}
 		return s.Merge(entries)
 	}
-	change := Change{Live: in.Live(), Segments: 1}
+	change := Change{Live: incoming.Live(), Segments: 1}
 	if target.ok && target.key == first {
 		change.Live -= target.segment.Live()
 	}
-	return change, s.store.Put(first, in.data)
+	return change, s.store.Put(first, incoming.data)
 }
 
 // Extends reports whether s starts with all entries of the encoded segment old. It decodes no

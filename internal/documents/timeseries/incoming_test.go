@@ -23,7 +23,7 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 			Tag: rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "tag"),
 		}
 	}), 0, 8)
-	storedAsIs := 0
+	singleSegmentWrites := 0
 	rapid.Check(t, func(t *rapid.T) {
 		common := batch.Draw(t, "common")
 		source, viaMergeIncoming, viaMergeSegment := &memoryStore{}, &memoryStore{}, &memoryStore{}
@@ -49,13 +49,13 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 				t.Fatalf("MergeIncoming() = %+v, want the same effect as MergeSegment() = %+v", got, merged)
 			}
 			if got.Segments == 1 {
-				storedAsIs++
+				singleSegmentWrites++
 			}
 		}
 		wantValid(t, viaMergeIncoming)
 		wantEntries(t, viaMergeIncoming.allEntries(t), viaMergeSegment.allEntries(t))
 	})
-	if storedAsIs == 0 {
+	if singleSegmentWrites == 0 {
 		t.Error("no segment was stored without re-encoding, so the test does not cover that path")
 	}
 }

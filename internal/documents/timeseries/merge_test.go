@@ -111,9 +111,9 @@ func TestMerge_PicksWinner(t *testing.T) {
 // One node overwrites an entry repeatedly. Its last write wins on another node, even if the earlier
 // versions arrive there after it. That includes a deletion, and a write after a deletion.
 func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
-	store, other := &memoryStore{}, &memoryStore{}
+	store, remoteStore := &memoryStore{}, &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
-	remote := timeseries.NewSeries(other, timeseries.Plain)
+	remote := timeseries.NewSeries(remoteStore, timeseries.Plain)
 	var states [][]timeseries.Entry
 	replicateAndCheck := func(want ...timeseries.Entry) {
 		t.Helper()
@@ -123,7 +123,7 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 			_, err := remote.Merge(states[len(states)-1-i])
 			must(t, err)
 		}
-		wantEntries(t, withoutRounds(other.allEntries(t)), want)
+		wantEntries(t, withoutRounds(remoteStore.allEntries(t)), want)
 	}
 	for _, value := range []float64{5, 3, 3, 4, 1} {
 		entry := timeseries.Entry{At: start, Values: []float64{value}}
@@ -144,8 +144,8 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 
 // An increment after a delete counts on every replica, and the deleted increments do not return.
 func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
-	store, other := &memoryStore{}, &memoryStore{}
-	s, remote := timeseries.NewSeries(store, timeseries.Incremental), timeseries.NewSeries(other, timeseries.Incremental)
+	store, remoteStore := &memoryStore{}, &memoryStore{}
+	s, remote := timeseries.NewSeries(store, timeseries.Incremental), timeseries.NewSeries(remoteStore, timeseries.Incremental)
 	add := func(value float64) {
 		_, err := s.Increment("A-x", []timeseries.Entry{{At: start, Values: []float64{value}}})
 		must(t, err)

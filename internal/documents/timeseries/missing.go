@@ -66,12 +66,12 @@ func (k Kind) supersedes(a, b Entry) bool {
 // place. The argument sent is the copy of a local segment that this replica has sent to the other
 // one, and bitmap is the other replica's result of Missing for that copy. An entry that has changed
 // since the copy was made is kept.
-func (s *Series) RemoveMissing(probed Segment, bitmap []byte) (Change, error) {
-	entries, err := probed.decode()
+func (s *Series) RemoveMissing(sent Segment, bitmap []byte) (Change, error) {
+	entries, err := sent.decode()
 	if err != nil {
 		return Change{}, err
 	}
-	return s.edit(probed.Start(), probed.End(), func(stored []Entry) []Entry {
+	return s.edit(sent.Start(), sent.End(), func(stored []Entry) []Entry {
 		return slices.DeleteFunc(stored, func(e Entry) bool {
 			i, ok := s.kind.search(entries, s.kind.key(e))
 			return ok && i/8 < len(bitmap) && bitmap[i/8]&(1<<(i%8)) != 0 && entries[i].Equal(e)

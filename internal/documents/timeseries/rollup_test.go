@@ -23,7 +23,7 @@ func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 		}
 		list := drawIntegerEntries(t, rapid.IntRange(1, 300).Draw(t, "entries"))
 		now := list[len(list)-1].At
-		run := func(from, to timeseries.Instant) {
+		rollUpChain := func(from, to timeseries.Instant) {
 			for name := "HR"; name != ""; {
 				rule, _ := c.Rule(name)
 				if rule.Target != "" {
@@ -41,21 +41,21 @@ func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 				appendAll(t, series["HR"], e)
 			}
 		}
-		extra := list[0].At + 3*3600*second/2
-		appendAll(t, series["HR"], timeseries.Entry{At: extra, Values: []float64{1e15, 1, 1, 1}})
-		run(timeseries.InstantMin, now)
-		if _, err := series["HR"].Delete(extra, extra); err != nil {
+		extraAt := list[0].At + 3*3600*second/2
+		appendAll(t, series["HR"], timeseries.Entry{At: extraAt, Values: []float64{1e15, 1, 1, 1}})
+		rollUpChain(timeseries.InstantMin, now)
+		if _, err := series["HR"].Delete(extraAt, extraAt); err != nil {
 			t.Fatalf("%v", err)
 		}
-		run(extra, extra)
+		rollUpChain(extraAt, extraAt)
 		for i, e := range list {
 			if i%5 == 0 {
 				appendAll(t, series["HR"], e)
-				run(e.At, e.At)
+				rollUpChain(e.At, e.At)
 			}
 		}
 		for _, e := range list {
-			if e.At == extra {
+			if e.At == extraAt {
 				// The extra entry had the time of a real one, which was deleted with it, so list is
 				// no longer the expected content.
 				return
@@ -187,20 +187,20 @@ func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 			t.Errorf("rule for %s: Cutoff() = %s, which is not the expected time", series, got.Cutoff(parseInstant(t, now)))
 		}
 	}
-	minute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}
-	wantRule("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
-	month := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
-	wantRule("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
+	rawToMinute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}
+	wantRule("HR", rawToMinute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
+	minuteToMonth := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: rawToMinute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
+	wantRule("HR@byminute", minuteToMonth, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
 	// The retention ends 59 seconds into a minute. That minute's rollup is kept until the whole
 	// minute is too old, so the cutoff is rounded down.
-	wantRule("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
+	wantRule("HR@byminute", minuteToMonth, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
 	// entries of May are kept beyond 30 days, until May can be rolled up
-	wantRule("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00")
+	wantRule("HR@byminute", minuteToMonth, "2024-05-31T12:00:00", "2024-05-01T00:00:00")
 	wantRule("HR@ByMonth", timeseries.Rule{}, "", "")
 	wantRule("HR@Gone", timeseries.Rule{}, "", "")
-	other := minute
+	other := rawToMinute
 	other.Frame.Millis++
-	if month.Fingerprint() == minute.Fingerprint() || other.Fingerprint() == minute.Fingerprint() || minute.Fingerprint() == 0 {
+	if minuteToMonth.Fingerprint() == rawToMinute.Fingerprint() || other.Fingerprint() == rawToMinute.Fingerprint() || rawToMinute.Fingerprint() == 0 {
 		t.Error("fingerprints do not distinguish the rules")
 	}
 	c.Disabled = true

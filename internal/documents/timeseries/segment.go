@@ -41,7 +41,7 @@ func (s Segment) Entries() int { return s.header.entries }
 func (s Segment) Live() int { return s.header.live }
 
 // MaxRound returns the highest round of the segment's entries.
-func (s Segment) Round() uint32 { return s.header.maxRound }
+func (s Segment) MaxRound() uint32 { return s.header.maxRound }
 
 // Columns returns the stored summary of the live entries, without decoding them.
 func (s Segment) Columns() Columns {

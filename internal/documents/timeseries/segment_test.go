@@ -98,8 +98,8 @@ func TestSegment_KeepsRounds(t *testing.T) {
 	}
 	wantEntries(t, readSegment(t, buildSegment(t, want...)), want)
 	wantEntries(t, readSegment(t, buildSegment(t, want[0])), want[:1])
-	if plain := buildSegment(t, want[0]); plain[0] != 1 {
-		t.Errorf("a segment without rounds has version %d, want 1", plain[0])
+	if withoutRound := buildSegment(t, want[0]); withoutRound[0] != 1 {
+		t.Errorf("a segment without rounds has version %d, want 1", withoutRound[0])
 	}
 	var b timeseries.Builder
 	for _, e := range want { // append each entry to a resumed segment
@@ -202,7 +202,7 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 			want = append(want, e)
 		}
 		data := b.AppendTo(nil)
-		if len(data) != b.Bytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
+		if len(data) != b.SizeBytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
 			t.Errorf("%d columns: the segment has %d bytes, want Builder.Bytes() and just below SegmentBytesMax", columns, len(data))
 		}
 		wantEntries(t, readSegment(t, data), want)
@@ -325,8 +325,8 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	for _, width := range []int{1, 7, 12, 20, 31} {
 		for offset := timeseries.Instant(-2); offset <= 2; offset++ {
-			wide := max(timeseries.Instant(1)<<(width-1)+offset, 0)
-			for _, steps := range [][]timeseries.Instant{{wide + 1, 2 * wide, 5}, {1, wide, 1, 1}, {wide/2 + 1, 1, 1}} {
+			largeStep := max(timeseries.Instant(1)<<(width-1)+offset, 0)
+			for _, steps := range [][]timeseries.Instant{{largeStep + 1, 2 * largeStep, 5}, {1, largeStep, 1, 1}, {largeStep/2 + 1, 1, 1}} {
 				want := []timeseries.Entry{{At: start, Values: []float64{1}}}
 				for _, step := range steps {
 					if at := want[len(want)-1].At + max(step, 1); at-start <= timeseries.SpanMax {

@@ -14,10 +14,10 @@ type Series struct {
 	// every range that was deleted from the series, so that a new entry wins against those
 	// deletions. The series cannot derive this round itself, because it may no longer have dead
 	// entries for the deleted ranges.
-	Round   uint32
-	store   Store
-	builder Builder
-	out     []byte
+	MinRound     uint32
+	store        Store
+	builder      Builder
+	encodeBuffer []byte
 }
 
 // NewSeries returns a Series for the segments in store.
@@ -31,13 +31,13 @@ type Change struct {
 	Segments int // number of segments written or removed; 0 if nothing has changed
 	// MaxRound is set only by Delete. It is the highest round among the entries in the deleted
 	// range, including entries that were already dead.
-	Round uint32
+	MaxRound uint32
 }
 
 func (c *Change) add(o Change) {
 	c.Live += o.Live
 	c.Segments += o.Segments
-	c.Round = max(c.Round, o.Round)
+	c.MaxRound = max(c.MaxRound, o.MaxRound)
 }
 
 // combineFunc resolves two entries with the same key, an existing entry and a new one, into a
@@ -78,7 +78,7 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 // setRounds sets the round of locally written entries to s.MinRound.
 func (s *Series) setRounds(entries []Entry) []Entry {
 	for i := range entries {
-		entries[i].Round = s.Round
+		entries[i].Round = s.MinRound
 	}
 	return entries
 }
@@ -103,7 +103,7 @@ func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 // newer, they are kept.
 func (s *Series) Restore(entries []Entry) (Change, error) {
 	for _, e := range entries {
-		if err := s.checkMerged(e); err != nil {
+		if err := s.checkMergeInput(e); err != nil {
 			return Change{}, err
 		}
 	}
@@ -114,7 +114,7 @@ func (s *Series) Restore(entries []Entry) (Change, error) {
 // repeatedly: replicas that have merged the same entries are equal.
 func (s *Series) Merge(entries []Entry) (Change, error) {
 	for _, e := range entries {
-		if err := s.checkMerged(e); err != nil {
+		if err := s.checkMergeInput(e); err != nil {
 			return Change{}, err
 		}
 	}
@@ -126,7 +126,7 @@ func (s *Series) Merge(entries []Entry) (Change, error) {
 
 // checkMergeInput validates an entry that was passed to Merge or Restore. Such an entry may be
 // dead, but its tag must be valid for the kind of the series.
-func (s *Series) checkMerged(e Entry) error {
+func (s *Series) checkMergeInput(e Entry) error {
 	if s.kind == Plain && e.Dead && e.Tag != "" {
 		return invalidf("the dead entry at %s has a tag", e.At)
 	}
@@ -165,7 +165,7 @@ func (s *Series) Delete(from, to Instant) (Change, error) {
 		}
 		return entries
 	})
-	change.Round = maxRound
+	change.MaxRound = maxRound
 	return change, err
 }
 
@@ -290,8 +290,8 @@ func (s *Series) appendToSegment(target foundSegment, batch []Entry) (Change, er
 
 // put stores the builder's segment under key.
 func (s *Series) put(key Key) error {
-	s.out = s.builder.AppendTo(s.out[:0])
-	return s.store.Put(key, s.out)
+	s.encodeBuffer = s.builder.AppendTo(s.encodeBuffer[:0])
+	return s.store.Put(key, s.encodeBuffer)
 }
 
 // merge merges two sorted lists, and reports whether the result differs from old.
@@ -353,7 +353,7 @@ func (s *Series) writeSplit(entries []Entry) (segments int, err error) {
 // edit calls modify for each segment that overlaps the range between from and to, and rewrites the
 // segment if the returned entries differ. modify receives all entries of the segment, including
 // those outside the range, and may change them in place.
-func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, error) {
+func (s *Series) edit(from, to Instant, modify func([]Entry) []Entry) (Change, error) {
 	var total Change
 	f, err := seekSegment(s.store, Key{At: from})
 	for err == nil && f.ok && f.key.At <= to {
@@ -362,7 +362,7 @@ func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, e
 			return total, errNext
 		}
 		if f.segment.End() >= from {
-			c, err := s.editSegment(f, change)
+			c, err := s.editSegment(f, modify)
 			total.add(c)
 			if err != nil {
 				return total, err
@@ -376,12 +376,12 @@ func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, e
 	return total, err
 }
 
-func (s *Series) editSegment(f foundSegment, change func([]Entry) []Entry) (Change, error) {
+func (s *Series) editSegment(f foundSegment, modify func([]Entry) []Entry) (Change, error) {
 	old, err := f.segment.decode()
 	if err != nil {
 		return Change{}, err
 	}
-	entries := change(slices.Clone(old))
+	entries := modify(slices.Clone(old))
 	if slices.EqualFunc(entries, old, Entry.Equal) {
 		return Change{}, nil
 	}

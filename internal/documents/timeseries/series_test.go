@@ -70,9 +70,9 @@ func TestSeries_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		store, want := &memoryStore{}, model{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
-		checkChange := func(c timeseries.Change, err error, change func()) {
+		updateModelAndCheck := func(c timeseries.Change, err error, updateModel func()) {
 			before := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
-			change()
+			updateModel()
 			after := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
 			if err != nil || c.Live != after-before {
 				t.Fatalf("got change %+v, want Live = %d and no error (error: %v)", c, after-before, err)
@@ -82,7 +82,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			"append": func(t *rapid.T) {
 				batch := drawBatch(t)
 				c, err := s.Append(batch)
-				checkChange(c, err, func() {
+				updateModelAndCheck(c, err, func() {
 					for _, e := range batch {
 						want[e.At] = e
 					}
@@ -91,12 +91,12 @@ func TestSeries_MatchesMap(t *testing.T) {
 			"delete": func(t *rapid.T) {
 				from, to := drawRange(t)
 				c, err := s.Delete(from, to)
-				checkChange(c, err, func() { want.delete(from, to) })
+				updateModelAndCheck(c, err, func() { want.delete(from, to) })
 			},
 			"remove": func(t *rapid.T) {
 				from, to := drawRange(t)
 				c, err := s.Remove(from, to)
-				checkChange(c, err, func() {
+				updateModelAndCheck(c, err, func() {
 					for _, e := range want.entries(from, to, true) {
 						delete(want, e.At)
 					}

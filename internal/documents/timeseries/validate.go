@@ -127,7 +127,7 @@ func checkDivides(short, long Policy) error {
 
 // checkValueNames validates NamedValues: no series may have more than ValuesMax value names, or an
 // empty value name.
-func (c *Configuration) checkNames() error {
+func (c *Configuration) checkValueNames() error {
 	for collection, series := range c.NamedValues {
 		for name, values := range series {
 			if len(values) > ValuesMax {
@@ -167,5 +167,5 @@ func (c *Configuration) NameValues(collection, series string, values []string, u
 		return invalidf("the values of time series %q in collection %q have names already", series, collection)
 	}
 	names[key] = slices.Clone(values)
-	return c.checkNames()
+	return c.checkValueNames()
 }

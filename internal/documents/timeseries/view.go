@@ -240,18 +240,18 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 // countBackward counts up to remaining distinct times of live entries, from the end of s. earliest
 // is the earliest time counted so far, which is not counted again; it is meaningless if noneCounted
 // is set. countBackward returns the updated values of earliest and remaining.
-func (v View) countBackward(s Segment, at Instant, remaining int, noneCounted bool) (Instant, int, error) {
+func (v View) countBackward(s Segment, earliest Instant, remaining int, noneCounted bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {
 		return 0, 0, err
 	}
 	for i := len(entries) - 1; i >= 0 && remaining > 0; i-- {
-		if e := entries[i]; !e.Dead && (noneCounted || e.At != at) {
-			at, noneCounted = e.At, false
+		if e := entries[i]; !e.Dead && (noneCounted || e.At != earliest) {
+			earliest, noneCounted = e.At, false
 			remaining--
 		}
 	}
-	return at, remaining, nil
+	return earliest, remaining, nil
 }
 
 // Stats holds the size and time range of a series' live entries. Start and End are meaningless if

@@ -55,14 +55,14 @@ func (b *builder) comparisonRange(f field, op rql.CompareOp, v jsondoc.Value, at
 // bound returns v as a bound of a range. It returns nil if v is null or a string equal to
 // noBoundMarker, both of which leave that end of the range open. Clients send the marker "*" for no
 // lower bound and "NULL" for no upper bound.
-func (b *builder) bound(v jsondoc.Value, at rql.Value, unbounded string, inclusive bool) *bound {
+func (b *builder) bound(v jsondoc.Value, at rql.Value, noBoundMarker string, inclusive bool) *bound {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return nil
 	case jsondoc.Array, jsondoc.Object:
 		b.reject(at.Position(), "an "+v.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
 	case jsondoc.String:
-		if v.Str() == unbounded {
+		if v.Str() == noBoundMarker {
 			return nil
 		}
 	default: // a number or a boolean

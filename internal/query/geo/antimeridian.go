@@ -116,15 +116,15 @@ func splitLine(path []Point) (parts []part) {
 	wrapOffset := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
 	for i := 1; i < len(path); i++ {
 		a, b := path[i-1], path[i]
-		from, to := wrapOffset(a.X), wrapOffset(b.X)
-		if from == to {
-			parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {b.X - to, b.Y}}})
+		offsetA, offsetB := wrapOffset(a.X), wrapOffset(b.X)
+		if offsetA == offsetB {
+			parts = append(parts, part{points: []Point{{a.X - offsetA, a.Y}, {b.X - offsetB, b.Y}}})
 			continue
 		}
-		seam := max(from, to) - 180
+		seam := max(offsetA, offsetB) - 180
 		middle := pointAtLongitude(a, b, seam)
-		parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {seam - from, middle.Y}}},
-			part{points: []Point{{seam - to, middle.Y}, {b.X - to, b.Y}}})
+		parts = append(parts, part{points: []Point{{a.X - offsetA, a.Y}, {seam - offsetA, middle.Y}}},
+			part{points: []Point{{seam - offsetB, middle.Y}, {b.X - offsetB, b.Y}}})
 	}
 	return parts
 }

@@ -103,17 +103,17 @@ func (g Grid) Cover(boxes []Box) []Cell {
 		queue = queue[1:]
 		half := uint64(1) << (gridBits - s.Level - 1)
 		for i := range uint64(4) {
-			next := square{Cell{s.First + i*half*half, s.Level + 1}, s.x + i>>1*half, s.y + i&1*half}
+			child := square{Cell{s.First + i*half*half, s.Level + 1}, s.x + i>>1*half, s.y + i&1*half}
 			overlaps, inside := false, false
 			for _, a := range areas {
-				overlaps = overlaps || a[0] < next.x+half && a[1] >= next.x && a[2] < next.y+half && a[3] >= next.y
-				inside = inside || a[0] <= next.x && a[1] >= next.x+half-1 && a[2] <= next.y && a[3] >= next.y+half-1
+				overlaps = overlaps || a[0] < child.x+half && a[1] >= child.x && a[2] < child.y+half && a[3] >= child.y
+				inside = inside || a[0] <= child.x && a[1] >= child.x+half-1 && a[2] <= child.y && a[3] >= child.y+half-1
 			}
 			switch {
-			case inside || overlaps && next.Level == gridBits:
-				done = append(done, next)
+			case inside || overlaps && child.Level == gridBits:
+				done = append(done, child)
 			case overlaps:
-				queue = append(queue, next)
+				queue = append(queue, child)
 			}
 		}
 	}

@@ -188,7 +188,7 @@ func (s Space) distanceToBoundary(pt Point, q *part) float64 {
 func (s Space) distanceToSegment(pt, a, b Point) float64 {
 	lngScale := 1.0 // length of a degree of longitude, relative to a degree of latitude
 	if !s.Plane {
-		lngScale = math.Cos(pt.Y * degree)
+		lngScale = math.Cos(pt.Y * radiansPerDegree)
 	}
 	dx, dy := (b.X-a.X)*lngScale, b.Y-a.Y
 	fraction := 0.0

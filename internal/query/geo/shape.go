@@ -46,7 +46,7 @@ func (s *Shape) Point() (p Point, ok bool) {
 
 // WithRadiiInKM returns s with the radius of each circle converted to kilometers, given the number
 // of kilometers in the unit that the radius is written in.
-func (s *Shape) InUnits(kmPerUnit float64) *Shape {
+func (s *Shape) WithRadiiInKM(kmPerUnit float64) *Shape {
 	parts := slices.Clone(s.parts)
 	for i := range parts {
 		parts[i].radius *= kmPerUnit
@@ -91,11 +91,11 @@ type Space struct {
 
 // Constants for the Earth, which is modeled as a sphere.
 const (
-	earthRadius = 6371.0087714 // mean radius in kilometers
-	degree      = math.Pi / 180
-	degreeKM    = earthRadius * degree
-	MileKM      = 1.609344 // kilometers per statute mile
-	boxSlack    = 1e-9     // in degrees; absorbs rounding errors
+	earthRadius      = 6371.0087714 // mean radius in kilometers
+	radiansPerDegree = math.Pi / 180
+	kmPerDegree      = earthRadius * radiansPerDegree
+	KMPerMile        = 1.609344 // kilometers per statute mile
+	boxSlack         = 1e-9     // in degrees; absorbs rounding errors
 	// epsilon is the distance within which points count as equal, or as being on an edge.
 	epsilon = 1e-12
 )
@@ -108,8 +108,8 @@ func (s Space) Distance(a, b Point) float64 {
 	}
 	// The haversine formula stays accurate for small distances (Sinnott, "Virtues of the
 	// Haversine", 1984).
-	dy, dx := math.Sin((b.Y-a.Y)*degree/2), math.Sin((b.X-a.X)*degree/2)
-	h := dy*dy + math.Cos(a.Y*degree)*math.Cos(b.Y*degree)*dx*dx
+	dy, dx := math.Sin((b.Y-a.Y)*radiansPerDegree/2), math.Sin((b.X-a.X)*radiansPerDegree/2)
+	h := dy*dy + math.Cos(a.Y*radiansPerDegree)*math.Cos(b.Y*radiansPerDegree)*dx*dx
 	return 2 * earthRadius * math.Asin(math.Min(1, math.Sqrt(h)))
 }
 
@@ -134,14 +134,14 @@ func (s Space) circleBoxes(center Point, radius float64) []Box {
 	if s.Plane {
 		return []Box{{center.X - radius, center.Y - radius, center.X + radius, center.Y + radius}}
 	}
-	dLat := radius/degreeKM + boxSlack
+	dLat := radius/kmPerDegree + boxSlack
 	box := Box{-180, max(-90, center.Y-dLat), 180, min(90, center.Y+dLat)}
 	if box.MinY == -90 || box.MaxY == 90 { // the circle contains a pole, and therefore every longitude
 		return []Box{box}
 	}
 	// dLng is half the width of the box. It exceeds dLat/cos(center.Y), because meridians converge,
 	// so that a circle spans the most longitude at a latitude closer to the pole than its center.
-	dLng := math.Asin(math.Min(1, math.Sin(dLat*degree)/math.Cos(center.Y*degree)))/degree + boxSlack
+	dLng := math.Asin(math.Min(1, math.Sin(dLat*radiansPerDegree)/math.Cos(center.Y*radiansPerDegree)))/radiansPerDegree + boxSlack
 	box.MinX, box.MaxX = center.X-dLng, center.X+dLng
 	switch {
 	case box.MinX < -180:

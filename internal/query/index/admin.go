@@ -22,7 +22,7 @@ func (s *spec) definition() *Definition {
 	var fields []string
 	d := &Definition{
 		Name: a.Name, LockMode: a.LockMode, Priority: a.Priority, State: a.State, DeploymentMode: DeployParallel,
-		SourceType: SourceDocuments, Type: AutoMapType(a.Requirements),
+		SourceType: SourceDocuments, Type: AutoIndexType(a.Requirements),
 		Fields: map[string]FieldOptions{},
 	}
 	for _, f := range a.Requirements.Fields {

@@ -24,10 +24,10 @@ func TestPriority_HighPriorityIndexBuildsFirst(t *testing.T) {
 	must(t, db.indexes.ApplyDefinitions([]byte("{"+first+`,"Second":{"Name":"Second",`+maps+`}}`), nil))
 	high, err := db.indexes.Index("First")
 	must(t, err)
-	other, err := db.indexes.Index("Second")
+	normal, err := db.indexes.Index("Second")
 	must(t, err)
 	must(t, high.Wait(t.Context()))
-	if other.Built() {
+	if normal.Built() {
 		t.Error("the normal-priority index caught up before the high-priority one")
 	}
 }
@@ -52,7 +52,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	if current != old || replacement == old || len(db.indexes.All()) != 2 {
 		t.Errorf("got %d indexes, old index serves queries = %v; want 2, true, and a separate replacement", len(db.indexes.All()), current == old)
 	}
-	list := db.indexes.All()
+	listBeforeSwap := db.indexes.All()
 	db.indexes.Resume()
 	for current == old {
 		current, err = db.indexes.Index("A")
@@ -69,7 +69,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	}
 	// A list from before the swap keeps the names that it had, and its indexes still return their
 	// statistics.
-	db.wantLines(listedNames(t, list), "A", "ReplacementOf/A")
+	db.wantLines(listedNames(t, listBeforeSwap), "A", "ReplacementOf/A")
 }
 
 // listedNames returns the names in list, and checks that Stats and Definition agree on each.
@@ -111,7 +111,7 @@ func TestReplacement_HandlesFailingDefinitions(t *testing.T) {
 		t.Helper()
 		must(t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { V = `+value+` }"]}}`), nil))
 	}
-	waitFails := func(name string) (failed bool) {
+	endsInErrorState := func(name string) (failed bool) {
 		t.Helper()
 		x, err := db.indexes.Index(name)
 		must(t, err)
@@ -119,25 +119,25 @@ func TestReplacement_HandlesFailingDefinitions(t *testing.T) {
 		return failed
 	}
 	define("1")
-	if waitFails("A") {
+	if endsInErrorState("A") {
 		t.Fatal("the index with a working definition failed")
 	}
 	define("1 / o.N")
-	if !waitFails("ReplacementOf/A") || waitFails("A") {
+	if !endsInErrorState("ReplacementOf/A") || endsInErrorState("A") {
 		t.Error("a failing index replaced a working one")
 	}
 	db.wantLines(listedNames(t, db.indexes.All()), "A", "ReplacementOf/A")
 
 	must(t, db.indexes.ApplyDefinitions(nil, nil))
 	define("2 / o.N")
-	if !waitFails("A") {
+	if !endsInErrorState("A") {
 		t.Fatal("the index that divides by zero did not fail")
 	}
 	db.indexes.Pause() // keep the next index from catching up
 	define("2")
 	db.wantLines(listedNames(t, db.indexes.All()), "A")
 	db.indexes.Resume()
-	if waitFails("A") {
+	if endsInErrorState("A") {
 		t.Error("the index still fails after its definition was corrected")
 	}
 }

@@ -49,7 +49,7 @@ const (
 // JSON returns the definition as it is stored in the database record.
 func (a *AutoDefinition) JSON() []byte {
 	out := autoDefinitionJSON{
-		Type: AutoMapType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority,
+		Type: AutoIndexType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority,
 		State: a.State, LockMode: a.LockMode,
 		MapFields: map[string]*autoFieldJSON{}, GroupByFields: map[string]*autoFieldJSON{},
 	}
@@ -80,7 +80,7 @@ func (a *AutoDefinition) JSON() []byte {
 }
 
 // AutoIndexType returns the type of the auto-index for req.
-func AutoMapType(req Requirements) Type {
+func AutoIndexType(req Requirements) Type {
 	if len(req.GroupBy) > 0 {
 		return TypeAutoMapReduce
 	}

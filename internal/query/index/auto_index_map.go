@@ -16,7 +16,7 @@ type autoMap struct {
 	// names holds the names of all fields that entries can have.
 	names []string
 
-	row        [1]entry.Entry
+	entries    [1]entry.Entry
 	values     []jsondoc.Value // backing array for the values of all fields
 	points     []byte          // backing buffer for points, encoded as jsondoc values
 	parser     jsondoc.Parser
@@ -96,7 +96,7 @@ func (m *autoMap) Close()               {}
 // Map returns one entry, even for a document that has none of the fields, because a condition such
 // as "not exists(Name)" must be able to match that document.
 func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
-	fields := m.row[0].Fields[:0]
+	fields := m.entries[0].Fields[:0]
 	m.values, m.points = m.values[:0], m.points[:0]
 	for i := range m.paths {
 		f := &m.paths[i]
@@ -123,8 +123,8 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			fields = append(fields, entry.Field{Name: name, Value: values[0], More: values[1:], Spatial: f.kind == WKT})
 		}
 	}
-	m.row[0].Fields = fields
-	return m.row[:], nil
+	m.entries[0].Fields = fields
+	return m.entries[:], nil
 }
 
 // metadataPath is the prefix of metadata paths. The metadata also has fields that the server

@@ -39,7 +39,7 @@ type batch struct {
 	extensions   extensionState    // see extension_items.go
 	pipeline     pipelinedWriter   // see pipeline.go
 
-	onMapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
+	onMapped func(document string, entries []entry.Entry) // if set, receives the output of the maps
 
 	storedExchangeIndex uint64 // the value of Index.storedExchangeIndex after this batch; see compare_exchange.go
 	indexedExchange     uint64 // all compare-exchange changes up to this number are indexed or irrelevant

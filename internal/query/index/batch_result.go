@@ -14,7 +14,7 @@ func (x *Index) publishBatch(b *batch) {
 	x.set.mapped.Add(mapped)
 	x.storedExchangeIndex = b.storedExchangeIndex
 	rateErr := x.checkErrorRate(&b.next, !b.full)
-	built := false
+	justBuilt := false
 	x.updateStatus(func(s *indexStatus) {
 		x.progress, x.inBatch = &b.next, false
 		s.indexedEtag = max(s.indexedEtag, b.indexedEtag)
@@ -22,8 +22,8 @@ func (x *Index) publishBatch(b *batch) {
 			s.indexedExchange = b.indexedExchange
 		}
 		s.speed.add(b.timer.last, mapped, b.timer.last.Sub(b.stats.Started))
-		built = !b.full && !s.built
-		if built {
+		justBuilt = !b.full && !s.built
+		if justBuilt {
 			s.built, s.builtAt = true, x.set.opts.Now()
 		}
 		if rateErr != nil {
@@ -37,10 +37,10 @@ func (x *Index) publishBatch(b *batch) {
 		x.log.Warn("index marked as errored", "err", rateErr)
 		x.publishEvent(changes.IndexErrored)
 	}
-	if built || rateErr != nil {
+	if justBuilt || rateErr != nil {
 		x.set.wakeMaintenance()
 	}
-	if built {
+	if justBuilt {
 		wakeUp(x.set.builtCh)
 	}
 }
@@ -61,14 +61,14 @@ func (x *Index) checkErrorRate(p *progress, complete bool) error {
 // loop should retry. After a temporary error, such as a full disk, it first waits for the backoff,
 // and returns false if ctx is canceled meanwhile. After any other error, it stops the index with a
 // *FaultyError and returns false.
-func (x *Index) handleLoopError(ctx context.Context, err error) (more bool) {
+func (x *Index) handleLoopError(ctx context.Context, err error) (shouldRetry bool) {
 	if fault.Of(err) == fault.Unavailable && x.env.Failed() == nil {
 		if x.backoff == 0 {
 			x.log.Warn("indexing paused after an error, retrying", "err", err)
 		}
-		more, retryErr := x.waitToRetry(ctx)
+		shouldRetry, retryErr := x.waitToRetry(ctx)
 		if retryErr == nil {
-			return more
+			return shouldRetry
 		}
 		err = retryErr
 	}
@@ -82,7 +82,7 @@ func (x *Index) handleLoopError(ctx context.Context, err error) (more bool) {
 // resetSink replaces the sink and discards its buffered entries. The state of a sink is unreliable
 // after a failed transaction.
 func (x *Index) resetSink() (err error) {
-	x.sink, err = x.program.openSink(x.env, x.totals)
+	x.sink, err = x.program.openSink(x.env, x.totalCache)
 	return err
 }
 

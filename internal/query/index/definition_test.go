@@ -37,7 +37,7 @@ func TestDefinition_DetectsTypeAndSource(t *testing.T) {
 	check("fromage(1)", TypeJavaScriptMap, SourceDocuments)
 }
 
-func TestDefinition_EqualIgnoresFormatting(t *testing.T) {
+func TestDefinition_EqualIgnoresOrderFormattingAndDefaults(t *testing.T) {
 	base := mustParseDefinition(t, `{"Name":"A/B","Maps":["map('U', u => u)","map('V', u => u)"],"Fields":{"n":{"Indexing":"Search"}}}`)
 	wantEqual := func(want bool, text string) {
 		t.Helper()

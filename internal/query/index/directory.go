@@ -67,11 +67,11 @@ func parseDirectory(name string) (directory, bool) {
 	rest, number, ok1 := cutLast(name, ".")
 	rest, fingerprintHash, ok2 := cutLast(rest, ".")
 	n, err := strconv.Atoi(number)
-	const hashBytes = 16
-	if !ok1 || !ok2 || err != nil || len(rest) < hashBytes || len(fingerprintHash) != hashBytes {
+	const hashDigits = 16
+	if !ok1 || !ok2 || err != nil || len(rest) < hashDigits || len(fingerprintHash) != hashDigits {
 		return directory{}, false
 	}
-	return directory{name: name, nameHash: rest[len(rest)-hashBytes:], fingerprintHash: fingerprintHash, generation: n}, true
+	return directory{name: name, nameHash: rest[len(rest)-hashDigits:], fingerprintHash: fingerprintHash, generation: n}, true
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

@@ -184,16 +184,16 @@ func (r *dryRunner) collect(id string, entries []entry.Entry) {
 	}
 	mapped := &r.Mapped[len(r.Mapped)-1]
 	for i := range entries {
-		row := appendEntryJSON(nil, &entries[i])
-		mapped.Entries = append(mapped.Entries, row)
-		r.bytes += len(row)
+		text := appendEntryJSON(nil, &entries[i])
+		mapped.Entries = append(mapped.Entries, text)
+		r.bytes += len(text)
 	}
 }
 
 // appendEntryJSON appends the fields of an entry as a JSON object.
-func appendEntryJSON(dst []byte, row *entry.Entry) []byte {
+func appendEntryJSON(dst []byte, e *entry.Entry) []byte {
 	dst = append(dst, '{')
-	for i, f := range row.Fields {
+	for i, f := range e.Fields {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
@@ -222,12 +222,12 @@ func (r *dryRunner) readResults() error {
 		if err != nil {
 			return err
 		}
-		if bytes += len(c.Row); bytes > dryRunBytesMax {
+		if bytes += len(c.Result); bytes > dryRunBytesMax {
 			r.AllReduced = false
 			return nil
 		}
-		if c.Row != nil {
-			r.Reduced = append(r.Reduced, c.Row.AppendJSON(nil))
+		if c.Result != nil {
+			r.Reduced = append(r.Reduced, c.Result.AppendJSON(nil))
 		}
 	}
 	return nil

@@ -87,13 +87,13 @@ func extensionItemID(itemKey string) string {
 // forEachIndexedItem yields the key and value of each item that the index had before this batch and
 // whose key starts with prefix, skipping the keys before startKey. It yields nothing if this batch
 // has already removed all items of the document.
-func (b *batch) forEachIndexedItem(prefix, from string, yield func(itemKey string, value []byte) (more bool)) error {
+func (b *batch) forEachIndexedItem(prefix, startKey string, yield func(itemKey string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {
 		return nil
 	}
 	c := tree.Cursor()
-	for ok := c.Seek([]byte(from)); ok && bytes.HasPrefix(c.Key(), []byte(prefix)); ok = c.Next() {
+	for ok := c.Seek([]byte(startKey)); ok && bytes.HasPrefix(c.Key(), []byte(prefix)); ok = c.Next() {
 		if !yield(string(c.Key()), c.Value()) {
 			return nil
 		}
@@ -253,7 +253,7 @@ func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool
 	}
 	store := x.set.store
 	found := false
-	check := func(document, name string, at int64, err error) (more bool, _ error) {
+	check := func(document, name string, writeEtag int64, err error) (more bool, _ error) {
 		if err != nil {
 			return false, err
 		}
@@ -262,7 +262,7 @@ func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool
 			return false, err
 		}
 		if found = ok && err == nil && x.program.readsExtension(d.Collection, name); !found {
-			irrelevant.to = at
+			irrelevant.to = writeEtag
 		}
 		return !found, nil
 	}

@@ -13,8 +13,8 @@ type Follower struct {
 // Followers returns the position of each index, sorted by name, relative to documentsTx, a snapshot
 // of the document store. Until ApplyDefinitions has been called, the set does not know its indexes,
 // and known is false.
-func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err error) {
-	lastEtag, err := s.store.LastEtag(documents)
+func (s *Set) Followers(documentsTx storage.Tx) (list []Follower, known bool, err error) {
+	lastEtag, err := s.store.LastEtag(documentsTx)
 	if err != nil {
 		return nil, false, err
 	}
@@ -23,7 +23,7 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 	l := s.list.Load()
 	s.mu.Unlock()
 	for _, x := range l.listed {
-		etag, err := x.tombstoneHorizon(documents, lastEtag)
+		etag, err := x.tombstoneHorizon(documentsTx, lastEtag)
 		if err != nil {
 			return nil, known, err
 		}
@@ -42,7 +42,7 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 //
 // The caller must have opened documentsTx before the call. A batch that starts afterwards then has
 // a snapshot that is at least as new, and so never needs an earlier tombstone.
-func (x *Index) tombstoneHorizon(documents storage.Tx, lastEtag int64) (int64, error) {
+func (x *Index) tombstoneHorizon(documentsTx storage.Tx, lastEtag int64) (int64, error) {
 	x.mu.Lock()
 	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag
 	x.mu.Unlock()
@@ -52,7 +52,7 @@ func (x *Index) tombstoneHorizon(documents storage.Tx, lastEtag int64) (int64, e
 		return min(indexedEtag, lastEtag), nil
 	}
 	for _, c := range p.cursors {
-		for removed, err := range x.set.store.RemovedDocuments(documents, c.collection, c.tombstoneEtag) {
+		for removed, err := range x.set.store.RemovedDocuments(documentsTx, c.collection, c.tombstoneEtag) {
 			if err != nil {
 				return 0, err
 			}

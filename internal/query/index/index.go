@@ -16,14 +16,14 @@ import (
 // Index is an open index: a storage environment with the entries, and a loop that keeps them up to
 // date. It is safe for concurrent use.
 type Index struct {
-	set       *Set
-	spec      atomic.Pointer[spec] // replaced only by a spec with the same contentKey, as when the priority changes
-	dir       string
-	log       *slog.Logger
-	program   *program
-	env       *storage.Env
-	totals    *inverted.TotalCache // caches the number of entries per term in env
-	createdAt time.Time            // when the index was created
+	set        *Set
+	spec       atomic.Pointer[spec] // replaced only by a spec with the same contentKey, as when the priority changes
+	dir        string
+	log        *slog.Logger
+	program    *program
+	env        *storage.Env
+	totalCache *inverted.TotalCache // caches the number of entries per term in env
+	createdAt  time.Time            // when the index was created
 
 	openedAt  int64 // Unix nanoseconds
 	openError error // the reason why env is nil

@@ -16,9 +16,9 @@ import (
 
 // mapContext gives maps access to data other than their item, and records what they load.
 type mapContext struct {
-	store *bundle.Store
-	tx    storage.Tx
-	item  docstore.Document // the document that is being mapped, or that owns the extension item being mapped
+	store    *bundle.Store
+	tx       storage.Tx
+	document docstore.Document // the document that is being mapped, or that owns the extension item being mapped
 
 	exchange CompareExchangeSnapshot // nil if no map reads compare-exchange values
 
@@ -31,9 +31,9 @@ type mapContext struct {
 	// batch, whereas other errors of a map become indexing errors of the item.
 	err error
 
-	parser      jsondoc.Parser
-	text        []byte
-	metadataBuf []byte // holds the metadata objects built for the maps of the current item
+	parser       jsondoc.Parser
+	metadataJSON []byte
+	metadataBuf  []byte // holds the metadata objects built for the maps of the current item
 }
 
 // reference is a document or a compare-exchange value that a map has loaded, whether or not it
@@ -56,7 +56,7 @@ func (c *mapContext) addReference(r reference) {
 
 // reset prepares c for the maps of the next item.
 func (c *mapContext) reset(d docstore.Document) {
-	c.item, c.err = d, nil
+	c.document, c.err = d, nil
 	clear(c.loaded)
 	c.loaded, c.metadataBuf = c.loaded[:0], c.metadataBuf[:0]
 	if cap(c.metadataBuf) > retainedBytesMax {
@@ -99,8 +99,8 @@ func (c *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
 
 // get reads a document. A document in conflict is treated as missing.
 func (c *mapContext) get(id string) (docstore.Document, bool, error) {
-	if id == c.item.ID {
-		return c.item, true, nil
+	if id == c.document.ID {
+		return c.document, true, nil
 	}
 	d, ok, err := c.store.Get(c.tx, id)
 	if isConflict(err) {
@@ -128,9 +128,9 @@ func (c *mapContext) Metadata(id string) (jsondoc.Value, error) {
 	if err != nil || !ok {
 		return jsondoc.Value{}, err
 	}
-	c.text = d.AppendMetadataWithCollection(c.text[:0])
+	c.metadataJSON = d.AppendMetadataWithCollection(c.metadataJSON[:0])
 	start := len(c.metadataBuf)
-	if c.metadataBuf, err = c.parser.Append(c.metadataBuf, c.text); err != nil {
+	if c.metadataBuf, err = c.parser.Append(c.metadataBuf, c.metadataJSON); err != nil {
 		return jsondoc.Value{}, fmt.Errorf("metadata of %q: %w", id, err)
 	}
 	meta, _ := jsondoc.Doc(c.metadataBuf[start:]).Root().Field("@metadata")

@@ -236,10 +236,10 @@ func testStaticMapReduce(t *testing.T, properties string) {
 // totalsDefinition returns `"name":{definition}`, a property for a database record. The index sums
 // Total over the documents of sourceCollection, grouped by groupField, and writes the results to
 // outputCollection.
-func totalsDefinition(name, source, groupField, output string) string {
+func totalsDefinition(name, sourceCollection, groupField, outputCollection string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
-		"Reduce":"from r in results group r by r.%[3]s into g select new { %[3]s = g.Key, Total = g.Sum(x => x.Total) }"}`, name, source, groupField, output)
+		"Reduce":"from r in results group r by r.%[3]s into g select new { %[3]s = g.Key, Total = g.Sum(x => x.Total) }"}`, name, sourceCollection, groupField, outputCollection)
 }
 
 func TestMapReduce_OutputDocuments(t *testing.T) {

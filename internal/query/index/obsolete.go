@@ -51,4 +51,4 @@ func (x *Index) supersededSince(indexes []*Index) (since time.Time, ok bool) {
 
 // BuiltSignal returns a channel that is signaled when an index finishes its initial build, which
 // may soon make others obsolete. It is also signaled whenever the list of indexes changes.
-func (s *Set) Built() <-chan struct{} { return s.builtCh }
+func (s *Set) BuiltSignal() <-chan struct{} { return s.builtCh }

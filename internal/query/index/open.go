@@ -83,7 +83,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 			x.env = nil
 		}
 	}()
-	x.env, x.totals = env, &inverted.TotalCache{}
+	x.env, x.totalCache = env, &inverted.TotalCache{}
 	if err = x.loadOrInit(sp); err != nil {
 		return err
 	}

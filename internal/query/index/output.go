@@ -60,7 +60,7 @@ const (
 // pendingOutput is an output document that must be written, or deleted if its group has no result.
 type pendingOutput struct {
 	id, group string
-	exists    bool
+	hasResult bool
 	refID     string // ID of the reference document that lists this document; empty for none
 }
 
@@ -68,7 +68,7 @@ type pendingOutput struct {
 // is the same on every node and in every index with the same definition.
 func newPendingOutput(collection string, c *reduce.Change) pendingOutput {
 	hash := sha256.Sum256(c.Key)
-	return pendingOutput{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
+	return pendingOutput{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), hasResult: c.Result != nil}
 }
 
 // putPendingOutput queues the documents for writePendingOutput, and updates the record of which
@@ -93,7 +93,7 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 		if err == nil {
 			err = moveOutputRef(tx, d.id, string(oldRefID), d.refID)
 		}
-		if err == nil && d.exists {
+		if err == nil && d.hasResult {
 			err = outputs.Put([]byte(foldName(d.id)), []byte(d.refID))
 		} else if err == nil {
 			_, err = outputs.Delete([]byte(foldName(d.id)))

@@ -19,9 +19,9 @@ type pipelinedWriter struct {
 	chunk *inverted.Writer
 	bytes int // total size of all chunks
 
-	writing  sync.WaitGroup
-	err      error // error from writing a chunk; read it only after writing.Wait
-	panicked any   // panic from writing a chunk; read it only after writing.Wait
+	writing    sync.WaitGroup
+	err        error // error from writing a chunk; read it only after writing.Wait
+	panicValue any   // panic from writing a chunk; read it only after writing.Wait
 }
 
 // flushChunk hands the buffered entries to the writing goroutine if there are enough of them. It
@@ -42,7 +42,7 @@ func (b *batch) flushChunk() (err error) {
 	w.bytes += sink.writer.Bytes()
 	w.chunk = sink.writer.Detach(w.chunk)
 	w.writing.Go(func() {
-		defer func() { w.panicked = recover() }()
+		defer func() { w.panicValue = recover() }()
 		w.err = w.chunk.Flush(w.tx)
 	})
 	return nil
@@ -51,10 +51,10 @@ func (b *batch) flushChunk() (err error) {
 // transaction waits until no chunk is being written and returns the batch's transaction, opening it
 // if necessary.
 func (w *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
-	if w.writing.Wait(); w.panicked != nil {
+	if w.writing.Wait(); w.panicValue != nil {
 		// Re-panic in the batch's goroutine. If that serves a request, the panic then fails only
 		// the request and not the process.
-		panic(w.panicked)
+		panic(w.panicValue)
 	}
 	if w.tx == nil && w.err == nil {
 		w.tx, w.err = env.Write()

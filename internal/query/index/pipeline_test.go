@@ -17,10 +17,10 @@ import (
 func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
 	t.Cleanup(db.close)
-	put := func(parity int) {
+	put := func(shift int) {
 		orders := map[string]string{}
 		for i := range 2000 {
-			orders[fmt.Sprintf("o/%04d", i)] = fmt.Sprintf(`{"N":%d,"Name":"F%d"}`, (i+parity)%4/3, i/100)
+			orders[fmt.Sprintf("o/%04d", i)] = fmt.Sprintf(`{"N":%d,"Name":"F%d"}`, (i+shift)%4/3, i/100)
 		}
 		db.put("Orders", orders)
 	}
@@ -28,8 +28,8 @@ func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
 	one, err := jsondoc.Parse([]byte("1"))
 	must(t, err)
-	for parity := range 2 {
-		put(parity)
+	for shift := range 2 {
+		put(shift)
 		must(t, x.Wait(t.Context()))
 		total, withN, withF19 := db.countHits(x, inverted.All{}), db.countHits(x, inverted.Equal{Field: "N", Value: one.Root()}), db.countHits(x, inverted.Equal{Field: "F19", Value: one.Root()})
 		if total != 2000 || withN != 500 || withF19 != 25 {

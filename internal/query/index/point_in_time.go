@@ -34,18 +34,18 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 // not catch up in time, the documents are indexed again in memory. If that exceeds its time or size
 // limit, the error is a *PointInTimeError. Compare-exchange values are always the current ones.
 func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (*Snapshot, error) {
-	last, err := x.set.store.LastEtag(documents)
+	lastEtag, err := x.set.store.LastEtag(documents)
 	if err != nil {
 		return nil, err
 	}
 	limitedCtx, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
 	defer cancel()
-	err = x.waitFor(limitedCtx, last, x.currentExchangeIndex())
+	err = x.waitFor(limitedCtx, lastEtag, x.currentExchangeIndex())
 	if err != nil && (ctx.Err() != nil || limitedCtx.Err() == nil) {
 		return nil, err
 	}
 	if err == nil {
-		snapshot, err := x.snapshotIfUnchanged(last)
+		snapshot, err := x.snapshotIfUnchanged(lastEtag)
 		if snapshot != nil || err != nil {
 			return snapshot, err
 		}
@@ -55,12 +55,12 @@ func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (
 
 // snapshotIfUnchanged is like OpenSnapshot, but returns nil if any source of the index was written
 // after lastEtag.
-func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
+func (x *Index) snapshotIfUnchanged(lastEtag int64) (*Snapshot, error) {
 	snapshot, err := x.OpenSnapshot()
 	if err != nil {
 		return nil, err
 	}
-	if changed, err := snapshot.sourcesChangedAfter(last); changed || err != nil {
+	if changed, err := snapshot.sourcesChangedAfter(lastEtag); changed || err != nil {
 		snapshot.Close()
 		return nil, err
 	}
@@ -68,16 +68,16 @@ func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
 }
 
 // sourcesChangedAfter reports whether anything that the index reads was written after lastEtag.
-func (sn *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
+func (sn *Snapshot) sourcesChangedAfter(lastEtag int64) (changed bool, err error) {
 	x := sn.index
 	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		if x.program.kind != entry.Documents {
-			if changed, err = x.hasExtensionChangesAfter(tx, last); changed || err != nil {
+			if changed, err = x.hasExtensionChangesAfter(tx, lastEtag); changed || err != nil {
 				return err
 			}
 		}
 		for _, c := range sn.progress.cursors {
-			if changed, err = x.set.store.ChangeFeed().CollectionChanged(tx, c.collection, last); changed || err != nil {
+			if changed, err = x.set.store.ChangeFeed().CollectionChanged(tx, c.collection, lastEtag); changed || err != nil {
 				return err
 			}
 		}

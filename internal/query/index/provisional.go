@@ -57,7 +57,7 @@ func (s *Set) provisionalSpecsLocked() map[string]spec {
 // DropUnusedProvisional removes the provisional indexes that have not been queried for idleAfter.
 // If an index was dropped before and has been needed again, its query comes from an application and
 // not from a typo, so the index is kept for deletedAfter, like any other auto-index.
-func (s *Set) DropProvisional() error {
+func (s *Set) DropUnusedProvisional() error {
 	now := s.opts.Now().UnixNano()
 	return s.dropProvisionalIf(func(x *Index, name string) bool {
 		unused := time.Duration(now - max(x.queriedAt.Load(), x.openedAt))

@@ -21,7 +21,7 @@ type reduceSink struct {
 	outputRefs *outputRefPattern
 	pending    []pendingOutput
 	names      []string // field names of the previous result, which the next one usually shares
-	row        [1]entry.Entry
+	entries    [1]entry.Entry
 }
 
 // groupWriter adds the map results of documents to their groups. It is one of the writers of
@@ -63,10 +63,10 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 		if s.output != "" {
 			s.pending = append(s.pending, s.buildPendingOutput(&c, fail))
 		}
-		if c.Row == nil {
+		if c.Result == nil {
 			return s.results.Delete(c.Group.String())
 		}
-		if err := s.results.Put(c.Group.String(), s.buildEntries(c.Row)); err != nil {
+		if err := s.results.Put(c.Group.String(), s.buildEntries(c.Result)); err != nil {
 			fail(err)
 			return s.results.Delete(c.Group.String())
 		}
@@ -91,9 +91,9 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 // the reference document cannot be computed.
 func (s *reduceSink) buildPendingOutput(c *reduce.Change, fail func(error)) pendingOutput {
 	d := newPendingOutput(s.output, c)
-	if s.outputRefs != nil && d.exists {
+	if s.outputRefs != nil && d.hasResult {
 		var err error
-		if d.refID, err = s.outputRefs.documentID(c.Row); err != nil {
+		if d.refID, err = s.outputRefs.documentID(c.Result); err != nil {
 			fail(err)
 		}
 	}
@@ -103,7 +103,7 @@ func (s *reduceSink) buildPendingOutput(c *reduce.Change, fail func(error)) pend
 // buildEntries returns the index entry for a reduce result: all of its fields, and their aliases.
 // The entry is valid until the next call.
 func (s *reduceSink) buildEntries(result jsondoc.Doc) []entry.Entry {
-	root, fields := result.Root(), s.row[0].Fields[:0]
+	root, fields := result.Root(), s.entries[0].Fields[:0]
 	var buf [64]byte
 	for i := range root.Len() {
 		name, value := root.Entry(i)
@@ -118,8 +118,8 @@ func (s *reduceSink) buildEntries(result jsondoc.Doc) []entry.Entry {
 			fields = append(fields, entry.Field{Name: alias, Value: value})
 		}
 	}
-	s.row[0].Fields = fields
-	return s.row[:]
+	s.entries[0].Fields = fields
+	return s.entries[:]
 }
 
 // compileAutoMapReduce compiles an auto-index that groups documents and computes counts and sums.
@@ -155,7 +155,7 @@ type autoReduceMap struct {
 	collection    string
 	names         []string
 	needsMetadata bool
-	row           [1]entry.Entry
+	entries       [1]entry.Entry
 }
 
 func (m *autoReduceMap) add(name, path string) {
@@ -174,8 +174,8 @@ func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.Map
 		return nil, nil
 	}
 	meta, err := mapCtx.Metadata(item.ID)
-	m.row[0].Fields = append(m.row[0].Fields[:0], entry.Field{Name: strings.TrimSuffix(metadataPath, "."), Value: meta})
-	return m.row[:], err
+	m.entries[0].Fields = append(m.entries[0].Fields[:0], entry.Field{Name: strings.TrimSuffix(metadataPath, "."), Value: meta})
+	return m.entries[:], err
 }
 
 // autoGroupWriter is the groupWriter of an auto-index.

@@ -24,7 +24,7 @@ func (s *Set) hasDeferredOpen(dir string) bool {
 
 // reopenDeferredLocked retries opening the deferred indexes, and reports whether any are still
 // deferred.
-func (s *Set) reopenDeferredLocked() (remaining bool) {
+func (s *Set) reopenDeferredLocked() (stillDeferred bool) {
 	all := slices.Clone(s.list.Load().all)
 	changed := false
 	for i, x := range all {
@@ -33,7 +33,7 @@ func (s *Set) reopenDeferredLocked() (remaining bool) {
 		}
 		reopened := s.openIndex(*x.spec.Load(), x.dir)
 		if reopened.isOpenDeferred() {
-			remaining = true
+			stillDeferred = true
 			continue // the failed attempt holds no resources
 		}
 		reopened.isReplacement.Store(x.isReplacement.Load())
@@ -44,7 +44,7 @@ func (s *Set) reopenDeferredLocked() (remaining bool) {
 	if changed {
 		s.publish(all)
 	}
-	return remaining
+	return stillDeferred
 }
 
 // runMaintenance is the maintenance loop of the set. It retries deferred opens, swaps in finished
@@ -60,11 +60,11 @@ func (s *Set) runMaintenance() {
 			return
 		}
 		s.mu.Lock()
-		remaining := s.reopenDeferredLocked()
+		stillDeferred := s.reopenDeferredLocked()
 		s.swapReadyReplacementsLocked()
 		s.mu.Unlock()
 		s.removeRetired()
-		if retry, wait = nil, nextBackoff(wait); remaining {
+		if retry, wait = nil, nextBackoff(wait); stillDeferred {
 			retry = time.After(wait)
 		} else {
 			wait = 0

@@ -16,18 +16,18 @@ import (
 // which parameters call seriesKey, is the common prefix of the item keys of its segments; see
 // makeItemKey.
 type series struct {
-	document docstore.Document
-	key      string
-	name     string // in its original casing
-	view     timeseries.View
-	maps     []entry.Map
+	document  docstore.Document
+	keyPrefix string
+	name      string // in its original casing
+	view      timeseries.View
+	maps      []entry.Map
 }
 
 // openSeries opens the series with the given key prefix. ok is false if it does not exist or no map
 // reads it.
 func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok bool, err error) {
 	document, name, _ := splitItemKey(seriesKey)
-	s = series{document: d, key: seriesKey, maps: b.x.program.extensionMaps(d.Collection, name)}
+	s = series{document: d, keyPrefix: seriesKey, maps: b.x.program.extensionMaps(d.Collection, name)}
 	if len(s.maps) == 0 {
 		return s, false, nil
 	}
@@ -39,13 +39,13 @@ func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok 
 // mapDocumentSeries maps the series of a document that are not indexed at all, and removes the
 // series that the document no longer has. Changes to the other series are picked up segment by
 // segment.
-func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, documentKey string) error {
+func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, lowercaseID string) error {
 	exists := map[string]bool{}
-	for r, err := range b.x.set.store.SeriesRecords(b.x.mapCtx.tx, documentKey) {
+	for r, err := range b.x.set.store.SeriesRecords(b.x.mapCtx.tx, lowercaseID) {
 		if err != nil {
 			return err
 		}
-		seriesKey := makeItemKey(documentKey, r.Name)
+		seriesKey := makeItemKey(lowercaseID, r.Name)
 		exists[seriesKey] = true
 		if len(b.x.program.extensionMaps(d.Collection, r.Name)) == 0 {
 			continue
@@ -60,7 +60,7 @@ func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, docu
 			return err
 		}
 	}
-	indexed, err := b.indexedSeries(documentKey + "\x00")
+	indexed, err := b.indexedSeries(lowercaseID + "\x00")
 	for _, seriesKey := range indexed {
 		if err == nil && !exists[seriesKey] {
 			err = b.removeItemsByPrefix(seriesKey)
@@ -140,7 +140,7 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 // replaced. If the segment's first timestamp also occurs in the previous segment (see
 // timeseries.Piece.Shared), the previous segment is mapped again too. A series that is not indexed
 // yet is mapped entirely.
-func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at timeseries.Key) error {
+func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, segmentKey timeseries.Key) error {
 	if b.extensions.fullyMapped[seriesKey] {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at time
 		}
 		return b.mapEntireSeries(ctx, seriesKey)
 	}
-	piece, ok, err := s.view.Piece(at)
+	piece, ok, err := s.view.Piece(segmentKey)
 	if err != nil || !ok {
 		return err
 	}
@@ -178,16 +178,16 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at time
 // removeReplacedSegments removes the indexed segments between the two neighbors of p, other than p
 // itself.
 func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
-	pieceKey := s.key + string(timeseries.AppendKey(nil, p.Key))
-	from, to := s.key, ""
+	pieceKey := s.keyPrefix + string(timeseries.AppendKey(nil, p.Key))
+	from, to := s.keyPrefix, ""
 	if p.Before != nil {
 		from += string(timeseries.AppendKey(nil, *p.Before)) + "\x00"
 	}
 	if p.After != nil {
-		to = s.key + string(timeseries.AppendKey(nil, *p.After))
+		to = s.keyPrefix + string(timeseries.AppendKey(nil, *p.After))
 	}
 	var replaced []string
-	if err := b.forEachIndexedItem(s.key, from, func(itemKey string, _ []byte) bool {
+	if err := b.forEachIndexedItem(s.keyPrefix, from, func(itemKey string, _ []byte) bool {
 		if to != "" && itemKey >= to {
 			return false
 		}
@@ -212,7 +212,7 @@ func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) 
 	if err != nil {
 		return err
 	}
-	itemKey, maps := s.key+string(timeseries.AppendKey(nil, p.Key)), s.maps
+	itemKey, maps := s.keyPrefix+string(timeseries.AppendKey(nil, p.Key)), s.maps
 	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, []byte{}})
 	if value == nil { // all time series entries of the segment are deleted
 		return b.removeItem(extensionItemID(itemKey))
@@ -241,7 +241,7 @@ func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 			text = append(text, ',')
 		}
 		end = e.At
-		text = appendEntry(text, &e)
+		text = appendSeriesEntry(text, &e)
 	}
 	columns, err := s.view.Summary(p.From, p.To)
 	if err != nil || count == 0 {
@@ -270,7 +270,7 @@ func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(text, '}'))
 }
 
-func appendEntry(dst []byte, e *timeseries.Entry) []byte {
+func appendSeriesEntry(dst []byte, e *timeseries.Entry) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Timestamp":`...), e.At.String())
 	dst = appendNumber(append(dst, `,"Value":`...), e.Values[0])
 	dst = append(dst, `,"Values":[`...)

@@ -156,7 +156,7 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 		tx.Close()
 		return nil, err
 	}
-	sn.Reader.UseCache(x.totals, tx)
+	sn.Reader.UseCache(x.totalCache, tx)
 	sn.IndexedAt = sn.progress.indexedAt
 	sn.Etag = x.etag(tx)
 	return sn, nil

@@ -79,7 +79,7 @@ func (s *Scanner) Next() Token {
 		t.Kind, t.EndsValue, size = Number, true, numberLen(rest)
 	case isNameByte(c):
 		t.Kind, size = Name, nameLen(rest)
-		t.EndsValue = s.last.isMemberAccess() || !precedesValue(rest[:size])
+		t.EndsValue = s.last.isMemberAccess() || !isLeadingKeyword(rest[:size])
 	case c == '/' && !s.last.EndsValue:
 		t.Kind = Regexp
 		size, t.Invalid = regexpLen(rest)

@@ -44,7 +44,7 @@ var punctuators = [...]string{
 
 // isLeadingKeyword reports whether word is a keyword that introduces an operand, a statement or a
 // declaration, and so cannot end an expression.
-func precedesValue(word string) bool {
+func isLeadingKeyword(word string) bool {
 	switch word {
 	case "return", "typeof", "instanceof", "in", "of", "new", "delete", "void", "throw", "case", "do", "else", "yield", "await", "if", "while", "for", "with",
 		"switch", "catch", "const", "let", "var", "default", "extends", "function", "class":

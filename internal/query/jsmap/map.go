@@ -64,7 +64,7 @@ func (m *Map) Close() {}
 
 // fixedNow is the current time as definitions see it. It is always the Unix epoch, because an index
 // must produce the same entries for a document at any time.
-var epoch = time.Unix(0, 0)
+var fixedNow = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
@@ -72,7 +72,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 		return m.builder.entries, nil
 	}
 	h := host{mapCtx: mapCtx}
-	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: epoch}
+	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: fixedNow}
 	result, err := m.engine.Run(ctx, m.program.Program, in)
 	switch {
 	case h.err != nil:

@@ -42,32 +42,32 @@ type nativeParser struct {
 // compileNativeMap compiles function for the fast path. It returns nil if that is not possible.
 func compileNativeMap(function []javascript.Token) *nativeMap {
 	p := &nativeParser{tokens: function}
-	item, block := p.parseFunctionHead()
+	param, hasBlock := p.parseFunctionHead()
 	n := &nativeMap{}
-	if block {
+	if hasBlock {
 		p.expect("return")
 		// a line break after return ends the statement
 		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
-	outer := ""
-	if len(p.tokens) > 2 && p.tokens[0].Text == item && p.tokens[1].Text == "." {
-		n.arrayPath = p.parsePath(item)
+	documentParam := ""
+	if len(p.tokens) > 2 && p.tokens[0].Text == param && p.tokens[1].Text == "." {
+		n.arrayPath = p.parsePath(param)
 		if last := len(n.arrayPath) - 1; last < 1 || n.arrayPath[last] != "map" {
 			return nil
 		}
 		n.arrayPath = n.arrayPath[:len(n.arrayPath)-1]
 		p.expect("(")
-		outer = item
-		var innerBlock bool
-		if item, innerBlock = p.parseFunctionHead(); item == outer || innerBlock {
+		documentParam = param
+		var innerHasBlock bool
+		if param, innerHasBlock = p.parseFunctionHead(); param == documentParam || innerHasBlock {
 			return nil
 		}
-		n.fields = p.parseObject(item, outer)
+		n.fields = p.parseObject(param, documentParam)
 		p.expect(")")
 	} else {
-		n.fields = p.parseObject(item, outer)
+		n.fields = p.parseObject(param, documentParam)
 	}
-	if block {
+	if hasBlock {
 		p.accept(";")
 		p.expect("}")
 	}
@@ -103,7 +103,7 @@ func (p *nativeParser) expect(text string) {
 
 // parseFunctionHead parses "x =>", "(x) =>" or "function (x)", and returns the name of the
 // parameter. If the body is a block, it also consumes the opening brace and sets hasBlock.
-func (p *nativeParser) parseFunctionHead() (param string, block bool) {
+func (p *nativeParser) parseFunctionHead() (param string, hasBlock bool) {
 	hasKeyword := p.accept("function")
 	hasParens := p.accept("(")
 	t := p.next()
@@ -127,8 +127,8 @@ var inheritedNames = []string{
 
 // parsePath parses a path such as x.a.b, where x must be the name in param, and returns the names
 // after x.
-func (p *nativeParser) parsePath(item string) []string {
-	if p.next().Text != item {
+func (p *nativeParser) parsePath(param string) []string {
+	if p.next().Text != param {
 		p.failed = true
 	}
 	var names []string
@@ -145,12 +145,12 @@ func (p *nativeParser) parsePath(item string) []string {
 // parseObject parses ({ name: value, … }), with or without the parentheses. param is the name of
 // the innermost function's parameter. If that function maps the elements of an array, documentParam
 // is the name of the outer function's parameter, and otherwise it is empty.
-func (p *nativeParser) parseObject(item, outer string) []nativeField {
+func (p *nativeParser) parseObject(param, documentParam string) []nativeField {
 	hasParens := p.accept("(")
 	p.expect("{")
 	var fields []nativeField
 	for !p.failed && !p.accept("}") {
-		f := p.parseField(item, outer)
+		f := p.parseField(param, documentParam)
 		if slices.ContainsFunc(fields, func(other nativeField) bool { return other.name == f.name }) {
 			p.failed = true
 		}
@@ -168,7 +168,7 @@ func (p *nativeParser) parseObject(item, outer string) []nativeField {
 // parseField parses one property of an object literal, whose value must be a path or a constant. It
 // fails for names with a special meaning: "_" for dynamic fields, "__proto__", and names that start
 // with $, as those of annotations do.
-func (p *nativeParser) parseField(item, outer string) nativeField {
+func (p *nativeParser) parseField(param, documentParam string) nativeField {
 	t := p.next()
 	f := nativeField{name: t.Text}
 	switch t.Kind {
@@ -185,10 +185,10 @@ func (p *nativeParser) parseField(item, outer string) nativeField {
 		return f
 	}
 	switch v := p.tokens[0]; {
-	case v.Kind == javascript.Name && v.Text == item:
-		f.path = p.parsePath(item)
-	case v.Kind == javascript.Name && v.Text == outer:
-		f.path, f.fromDocument = p.parsePath(outer), true
+	case v.Kind == javascript.Name && v.Text == param:
+		f.path = p.parsePath(param)
+	case v.Kind == javascript.Name && v.Text == documentParam:
+		f.path, f.fromDocument = p.parsePath(documentParam), true
 	default:
 		f.constant = p.parseConstant()
 	}
@@ -224,12 +224,12 @@ func (p *nativeParser) parseConstant() jsondoc.Value {
 
 // buildEntries builds the entries for a document in b. ok is false if the document needs the
 // engine.
-func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) {
+func (n *nativeMap) buildEntries(b *entryBuilder, document jsondoc.Value) (ok bool) {
 	b.entries, b.fields = b.entries[:0], b.fields[:0]
 	if n.arrayPath == nil {
-		return n.buildEntry(b, item, item)
+		return n.buildEntry(b, document, document)
 	}
-	list, _, ok := lookupPath(item, n.arrayPath)
+	list, _, ok := lookupPath(document, n.arrayPath)
 	if !ok || list.IsNull() {
 		return ok
 	}
@@ -237,7 +237,7 @@ func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) 
 		return false
 	}
 	for i := range list.Len() {
-		if !n.buildEntry(b, list.At(i), item) {
+		if !n.buildEntry(b, list.At(i), document) {
 			return false
 		}
 	}
@@ -246,13 +246,13 @@ func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) 
 
 // buildEntry adds the entry for one element of the mapped array to b, and returns false if the
 // engine is needed. For a map without an array, element is the document itself.
-func (n *nativeMap) buildEntry(b *entryBuilder, item, outer jsondoc.Value) bool {
+func (n *nativeMap) buildEntry(b *entryBuilder, element, document jsondoc.Value) bool {
 	start := len(b.fields)
 	for i := range n.fields {
 		f := &n.fields[i]
-		from := item
+		from := element
 		if f.fromDocument {
-			from = outer
+			from = document
 		}
 		v, exists := f.constant, true
 		if f.constant.IsNull() {

@@ -43,15 +43,15 @@ func compileNativeReduce(tokens []javascript.Token) *nativeReduce {
 	p.expect(".")
 	p.expect("aggregate")
 	p.expect("(")
-	group, block := p.parseFunctionHead()
-	if block {
+	groupParam, hasBlock := p.parseFunctionHead()
+	if hasBlock {
 		p.expect("return")
 		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
 	hasParens := p.accept("(")
 	p.expect("{")
 	for !p.failed && !p.accept("}") {
-		f := p.parseReducedField(group, n.keys)
+		f := p.parseReducedField(groupParam, n.keys)
 		p.failed = p.failed || slices.ContainsFunc(n.fields, func(other reducedField) bool { return other.name == f.name })
 		n.fields = append(n.fields, f)
 		if len(p.tokens) > 0 && p.tokens[0].Text != "}" && !p.accept(",") && !p.tokens[0].NewLine {
@@ -61,7 +61,7 @@ func compileNativeReduce(tokens []javascript.Token) *nativeReduce {
 	if hasParens {
 		p.expect(")")
 	}
-	if block {
+	if hasBlock {
 		p.accept(";")
 		p.expect("}")
 	}
@@ -75,18 +75,18 @@ func compileNativeReduce(tokens []javascript.Token) *nativeReduce {
 
 // parseKeys parses the key function, which returns a path or an object of paths.
 func (p *nativeParser) parseKeys() []nativeField {
-	row, block := p.parseFunctionHead()
-	if block {
+	rowParam, hasBlock := p.parseFunctionHead()
+	if hasBlock {
 		p.expect("return")
 		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
 	var keys []nativeField
-	if len(p.tokens) > 0 && p.tokens[0].Text == row {
-		keys = []nativeField{{path: p.parsePath(row)}}
+	if len(p.tokens) > 0 && p.tokens[0].Text == rowParam {
+		keys = []nativeField{{path: p.parsePath(rowParam)}}
 	} else {
-		keys = p.parseObject(row, "")
+		keys = p.parseObject(rowParam, "")
 	}
-	if block {
+	if hasBlock {
 		p.accept(";")
 		p.expect("}")
 	}
@@ -101,7 +101,7 @@ func (p *nativeParser) parseKeys() []nativeField {
 //	g.key
 //	g.key.name
 //	g.values.reduce((a, v) => a + v.path, 0)
-func (p *nativeParser) parseReducedField(group string, keys []nativeField) reducedField {
+func (p *nativeParser) parseReducedField(groupParam string, keys []nativeField) reducedField {
 	t := p.next()
 	name := t.Text
 	if t.Kind == javascript.String {
@@ -110,7 +110,7 @@ func (p *nativeParser) parseReducedField(group string, keys []nativeField) reduc
 	p.failed = p.failed || t.Kind != javascript.Name && t.Kind != javascript.String || strings.Contains(t.Text, `\`) || name == "__proto__"
 	f := reducedField{name: string(jsondoc.AppendString(nil, name))}
 	p.expect(":")
-	path := p.parsePath(group)
+	path := p.parsePath(groupParam)
 	if p.failed || len(path) == 0 {
 		p.failed = true
 		return f
@@ -170,7 +170,7 @@ func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []js
 
 // appendResult appends the reduce result as JSON to dst, which must be empty. ok is false if the
 // rows need the engine.
-func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok bool) {
+func (n *nativeReduce) appendResult(dst []byte, rows []jsondoc.Value) (_ []byte, ok bool) {
 	dst = append(dst, '{')
 	for _, f := range n.fields {
 		if len(dst) > 1 {

@@ -80,7 +80,7 @@ func TestReduce_AcceptsManyRows(t *testing.T) {
 // expected error text, or "<nil>" for success.
 func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	engine := newEngine(t)
-	wantResult := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
 		maps, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
 		if err != nil {
@@ -91,9 +91,9 @@ func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
-	wantResult(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
-	wantResult(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
-	wantResult(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
+	wantError(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
+	wantError(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
+	wantError(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
 	// Only running the map could show whether b is a field, so the fields are not compared.
-	wantResult(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
+	wantError(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }

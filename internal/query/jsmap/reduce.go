@@ -75,7 +75,7 @@ func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 			return keys, nil
 		}
 	}
-	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: r.options.Limits, Now: epoch}
+	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: r.options.Limits, Now: fixedNow}
 	result, err := r.engine.Run(context.Background(), r.keyProgram.Program, in)
 	if err != nil {
 		return dst, r.keyProgram.mapError(err)
@@ -97,11 +97,11 @@ func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 func (r *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	if r.native != nil {
 		var ok bool
-		if r.text, ok = r.native.appendRow(r.text[:0], rows); ok {
+		if r.text, ok = r.native.appendResult(r.text[:0], rows); ok {
 			return r.appendDocument(dst, r.text)
 		}
 	}
-	in := script.Input{Host: &host{}, Limits: r.options.Limits, Now: epoch, ExtraArgs: make([]script.Value, len(rows))}
+	in := script.Input{Host: &host{}, Limits: r.options.Limits, Now: fixedNow, ExtraArgs: make([]script.Value, len(rows))}
 	for i, row := range rows {
 		in.ExtraArgs[i].Doc = asDocument(row)
 	}

@@ -65,7 +65,7 @@ func (p *analyzerParser) parseClass(name string) terms.Recipe {
 	if p.accept(":") {
 		off := p.tok.off
 		typ, _ := p.typeName(0)
-		if typ = baseType(typ); typ != "Analyzer" {
+		if typ = simpleTypeName(typ); typ != "Analyzer" {
 			a, ok := terms.Find(typ)
 			if !ok {
 				p.fail(off, "there is no analyzer "+typ+" to derive from",
@@ -176,7 +176,7 @@ func (p *analyzerParser) parseParameters() {
 	for p.err == nil && !p.accept(")") {
 		typ, _ := p.typeName(0)
 		v := analyzerValue{}
-		if baseType(typ) == "TextReader" {
+		if simpleTypeName(typ) == "TextReader" {
 			v.kind = readerExpr
 		}
 		p.vars[p.expectName("the name of a parameter")] = v

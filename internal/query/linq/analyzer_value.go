@@ -79,7 +79,7 @@ func (p *analyzerParser) evalName() analyzerValue {
 		names = append(names, p.expectName("a member"))
 	}
 	path, last := strings.Join(names, "."), names[len(names)-1]
-	owner := baseType(strings.TrimSuffix(path, "."+last))
+	owner := simpleTypeName(strings.TrimSuffix(path, "."+last))
 	if p.tok.is("(") {
 		return p.staticCall(off, owner, last, p.evalArguments())
 	}
@@ -187,7 +187,7 @@ func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) an
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return newWordSet(args)
 	}
-	typ = baseType(typ)
+	typ = simpleTypeName(typ)
 	if typ == "CharArraySet" {
 		return newWordSet(args)
 	}

@@ -15,7 +15,7 @@ type builtin struct {
 	signature string
 	// impl implements the function. It gets the values, starting with a method's receiver, and the
 	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
-	run func(c call) value
+	impl func(c call) value
 }
 
 // call is one invocation of a builtin.
@@ -90,7 +90,7 @@ func (c *compiler) call(n *callNode) expr {
 		if !ok {
 			return c.fail(n.offset(), "the method '"+callee.name+"' is not known", suggestName(callee.name, methods))
 		}
-		if f.run == nil {
+		if f.impl == nil {
 			return c.orderingCall(n, callee)
 		}
 		e := c.builtinCall(n, callee.name, f, callee.target)
@@ -190,7 +190,7 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 	if strings.ContainsAny(signature, "vf") {
 		return c.fail(n.offset(), name+" needs more parameters", "")
 	}
-	off, impl := n.offset(), f.run
+	off, impl := n.offset(), f.impl
 	return expr{eval: func(r *run) value {
 		base := len(r.stack)
 		for _, e := range evals {

@@ -84,8 +84,8 @@ var charFunctions = map[string]builtin{
 	"IsLetterOrDigit": charPredicate(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
 	"IsWhiteSpace":    charPredicate(unicode.IsSpace), "IsUpper": charPredicate(unicode.IsUpper),
 	"IsLower": charPredicate(unicode.IsLower), "IsPunctuation": charPredicate(unicode.IsPunct),
-	"ToUpper": {"v", textMethods["ToUpper"].run}, "ToUpperInvariant": {"v", textMethods["ToUpper"].run},
-	"ToLower": {"v", textMethods["ToLower"].run}, "ToLowerInvariant": {"v", textMethods["ToLower"].run},
+	"ToUpper": {"v", textMethods["ToUpper"].impl}, "ToUpperInvariant": {"v", textMethods["ToUpper"].impl},
+	"ToLower": {"v", textMethods["ToLower"].impl}, "ToLowerInvariant": {"v", textMethods["ToLower"].impl},
 }
 
 // charPredicate returns a builtin that applies fn to a character, or to the character at an index

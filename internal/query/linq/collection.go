@@ -11,7 +11,7 @@ var collectionMethods = map[string]builtin{
 	"FindIndex": {"f", func(c call) value {
 		return c.indexWhere(func(v value) bool { return c.lambdas[0].call1(c.run, v).isTrue() })
 	}},
-	"ConvertAll": {"f", func(c call) value { return listMethods["Select"].run(c) }},
+	"ConvertAll": {"f", func(c call) value { return listMethods["Select"].impl(c) }},
 	"GetRange":   {"vv", getRange},
 
 	"ContainsKey": {"v", func(c call) value { _, ok := c.lookupEntry(); return boolValue(ok) }},

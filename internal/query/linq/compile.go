@@ -152,7 +152,7 @@ func (c *compiler) index(n *indexNode) expr {
 			// stored.
 			return metadata(call{run: r, off: n.offset(), args: []value{v}})
 		case i.kind == text:
-			return metadataField(v, i.text)
+			return lookupField(v, i.text)
 		case i.kind != decimal || i.scale != 0:
 			return r.fail(n.offset(), "%s cannot be an index", i.kind)
 		case v.kind == text:

@@ -31,14 +31,14 @@ func dateMember(v value, name string) (value, bool) {
 	case "ticks":
 		return intValue(v.num), true
 	default:
-		return datePart(v, name)
+		return derivedDateMember(v, name)
 	}
 	return intValue(int64(n)), true
 }
 
 // derivedDateMember returns the members of a date that are not simple components, such as Date,
 // TimeOfDay and Offset.
-func datePart(v value, name string) (value, bool) {
+func derivedDateMember(v value, name string) (value, bool) {
 	switch name {
 	case "date": // a DateTime, whose zone is known only if it is UTC
 		d := value{kind: date, num: v.num - v.num%ticksPerDay}

@@ -160,7 +160,7 @@ func (v value) isDynamicField() bool {
 // addDynamicFields appends the fields from CreateField to row, the fields of the entry that is
 // being built. v is one such field, or a list of them. Values with the same name are merged into
 // one field. The parameter declared holds the fields that the map's select names literally.
-func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value) []entry.Field {
+func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return row
 	}
@@ -186,7 +186,7 @@ func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value)
 		name := f.parts.field.name
 		if values := byName[name]; values != nil {
 			delete(byName, name)
-			row = r.addNamedField(row, static, name, values)
+			row = r.addNamedField(row, declared, name, values)
 		}
 	}
 	return row
@@ -195,12 +195,12 @@ func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value)
 // addNamedField adds values to the named field of row. If row already has that field, it is
 // overwritten in place. If that field is one of the declared fields, its expression is evaluated
 // again, so that its old value is kept together with the new values.
-func (r *run) addNamedField(row []entry.Field, static []outputField, name string, values []value) []entry.Field {
+func (r *run) addNamedField(row []entry.Field, declared []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field
 	existing := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })
 	if existing >= 0 {
-		if i := slices.IndexFunc(static, func(o outputField) bool { return o.name == name }); i >= 0 {
-			values = append(values, static[i].eval(r))
+		if i := slices.IndexFunc(declared, func(o outputField) bool { return o.name == name }); i >= 0 {
+			values = append(values, declared[i].eval(r))
 		}
 	}
 	v := values[0]

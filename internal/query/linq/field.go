@@ -10,7 +10,7 @@ import (
 // definitions have.
 var indexingMethods = map[string]builtin{
 	"Boost":              {"v", boost},
-	"Value":              {"v", func(c call) value { return metadataField(c.this(), c.textArg(1)) }},
+	"Value":              {"v", func(c call) value { return lookupField(c.this(), c.textArg(1)) }},
 	"GetContentAsString": {"V", attachmentContent},
 }
 
@@ -42,7 +42,7 @@ func (v value) withOptions(change func(o *fieldOptions)) value {
 // lookupField returns the named field of the object v, or a missing value. If v is the metadata of
 // a document, it also accepts legacy names, such as Last-Modified for @last-modified and
 // Raven-Entity-Name for @collection.
-func metadataField(v value, name string) value {
+func lookupField(v value, name string) value {
 	f, ok := v.field(name)
 	if ok || v.parts == nil || !v.parts.metadata {
 		return f

@@ -10,17 +10,17 @@ import (
 // formatNumber formats a number with a standard format such as D5, F2, N2 or P0, or with a pattern
 // such as #,##0.00.
 func formatNumber(v value, layout string) (string, bool) {
-	n, err := strconv.Atoi(layout[1:])
-	if err != nil && layout[1:] != "" || n < 0 || n > 100 {
+	precision, err := strconv.Atoi(layout[1:])
+	if err != nil && layout[1:] != "" || precision < 0 || precision > 100 {
 		return formatPattern(v, layout)
 	}
-	places := n
+	places := precision
 	if layout[1:] == "" {
 		places = 2
 	}
 	switch layout[0] | 0x20 {
 	case 'd':
-		return formatFixed(truncate(v), 0, n, false), true
+		return formatFixed(truncate(v), 0, precision, false), true
 	case 'f':
 		return formatFixed(v, places, 1, false), true
 	case 'n':

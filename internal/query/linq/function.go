@@ -43,7 +43,7 @@ func documentValue(item entry.Item) value {
 func (c call) load(fetch func(id, collection string) (entry.Item, bool, error)) value {
 	collection := c.arg(1).text
 	if c.this().kind == list {
-		return c.collect(func(v, _ value) (value, bool) { return c.loadOne(fetch, v, collection), true })
+		return c.filterMap(func(v, _ value) (value, bool) { return c.loadOne(fetch, v, collection), true })
 	}
 	return c.loadOne(fetch, c.this(), collection)
 }

@@ -22,10 +22,10 @@ func mergeTables(tables ...map[string]builtin) map[string]builtin {
 // as "fF".
 var listMethods = map[string]builtin{
 	"Select": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return c.lambdas[0].call2(c.run, v, i), true })
+		return c.filterMap(func(v, i value) (value, bool) { return c.lambdas[0].call2(c.run, v, i), true })
 	}},
 	"Where": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return v, c.lambdas[0].call2(c.run, v, i).isTrue() })
+		return c.filterMap(func(v, i value) (value, bool) { return v, c.lambdas[0].call2(c.run, v, i).isTrue() })
 	}},
 	"SelectMany": {"fF", selectMany},
 
@@ -101,7 +101,7 @@ func toList(c call) value {
 
 // filterMap returns a list of fn's results for the items of the receiver, omitting the items for
 // which fn returns false. fn also gets the index of each item.
-func (c call) collect(fn func(v, i value) (value, bool)) value {
+func (c call) filterMap(fn func(v, i value) (value, bool)) value {
 	all := c.items()
 	n := 0
 	for i, item := range all {
@@ -182,17 +182,17 @@ func (c call) leadingCount(items []value) int {
 
 // chunk splits the items into lists of the given size.
 func chunk(c call) value {
-	all, parts := c.items(), []value{}
+	all, chunks := c.items(), []value{}
 	n := c.clampedCount(all)
 	if n == 0 && len(all) > 0 {
 		return c.fail(c.off, "Chunk needs a size above 0")
 	}
 	for len(all) > 0 {
 		n = min(n, len(all))
-		parts = append(parts, listValue(all[:n:n]))
+		chunks = append(chunks, listValue(all[:n:n]))
 		all = all[n:]
 	}
-	return listValue(parts)
+	return listValue(chunks)
 }
 
 // number returns the i-th argument. If that is not a number, it fails the run and returns 0.
@@ -227,14 +227,14 @@ type keyedItem struct{ key, item value }
 // groupBy returns the groups or, if the last lambda has two parameters, its result for each key and
 // group.
 func groupBy(c call) value {
-	var result *lambda
+	var resultSelector *lambda
 	if last := len(c.lambdas) - 1; len(c.lambdas[last].slots) == 2 {
-		result, c.lambdas = &c.lambdas[last], c.lambdas[:last]
+		resultSelector, c.lambdas = &c.lambdas[last], c.lambdas[:last]
 	}
 	all := groupByKey(c.keyedItems())
 	for i, g := range all {
-		if result != nil {
-			all[i] = result.call2(c.run, *g.parts.key, g)
+		if resultSelector != nil {
+			all[i] = resultSelector.call2(c.run, *g.parts.key, g)
 		}
 	}
 	return listValue(all)

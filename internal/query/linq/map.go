@@ -11,7 +11,7 @@ import (
 type Map struct {
 	source       entry.Source
 	otherSources []entry.Source // further sources, each of which needs its own Map; see PerSource
-	names        []string
+	fieldNames   []string
 	dynamic      bool
 
 	query  *pipeline
@@ -52,7 +52,7 @@ func Compile(text string) (*Map, error) {
 	}
 	for _, f := range m.fields {
 		if f.name != "_" {
-			m.names = append(m.names, f.name)
+			m.fieldNames = append(m.fieldNames, f.name)
 		} else if !m.dynamic {
 			c.fail(clauses[len(clauses)-1].offset(), "the field _ takes what CreateField makes", "write _ = CreateField(name, value)")
 			return nil, c.err
@@ -157,7 +157,7 @@ func (c *compiler) memberOutputs(b binding) []outputField {
 func (m *Map) Source() entry.Source { return m.source }
 
 // Fields returns the field names that appear literally in the map.
-func (m *Map) Fields() []string { return m.names }
+func (m *Map) Fields() []string { return m.fieldNames }
 
 // Dynamic reports whether entries can also have other fields.
 func (m *Map) Dynamic() bool { return m.dynamic }

@@ -43,7 +43,7 @@ var mathFunctions = map[string]builtin{
 		if len(c.args) > 1 {
 			return c.applyFloats(func(v, base float64) float64 { return math.Log(v) / math.Log(base) })
 		}
-		return floatFunction(math.Log).run(c)
+		return floatFunction(math.Log).impl(c)
 	}},
 }
 

@@ -85,9 +85,9 @@ func (p *parser) unexpected(want, hint string) {
 
 // expectName consumes and returns an identifier. description names the expected identifier in the
 // error message; it is empty where the caller has already checked the token.
-func (p *parser) expectName(what string) string {
+func (p *parser) expectName(description string) string {
 	if p.tok.kind != tokenName {
-		p.unexpected(what, "")
+		p.unexpected(description, "")
 		return ""
 	}
 	name := p.tok.text

@@ -11,12 +11,12 @@ func (p *parser) cast() (typ string, ok bool) {
 	lookahead := parser{lexer: p.lexer}
 	lookahead.advance()
 	typ, ok = lookahead.typeName(0)
-	if !ok || !lookahead.tok.is(")") || lookahead.err != nil || !isType(typ) {
+	if !ok || !lookahead.tok.is(")") || lookahead.err != nil || !isKnownType(typ) {
 		return "", false
 	}
 	p.lexer = lookahead.lexer
 	p.advance()
-	return baseType(typ), true
+	return simpleTypeName(typ), true
 }
 
 // typeTests parses an optional "as type" or "is pattern" after the value n. The former becomes a
@@ -27,10 +27,10 @@ func (p *parser) typeTests(n node) node {
 	switch {
 	case p.acceptWord("as"):
 		typ, ok := p.typeName(0)
-		if !ok || !isType(typ) {
+		if !ok || !isKnownType(typ) {
 			p.unexpected("a type", "")
 		}
-		if typ = baseType(typ); strings.ContainsAny(typ, "<[") {
+		if typ = simpleTypeName(typ); strings.ContainsAny(typ, "<[") {
 			return n
 		}
 		return &callNode{off, &nameNode{off, "TryConvert"}, typ, []node{n}}
@@ -79,7 +79,7 @@ func (p *parser) typeArgs() string {
 		return ""
 	}
 	*p = lookahead
-	return baseType(typ)
+	return simpleTypeName(typ)
 }
 
 // typeName parses a type such as System.DateTime?, string[] or Func<dynamic, dynamic>, and returns
@@ -139,7 +139,7 @@ func (p *parser) typeList(depth int) (string, bool) {
 
 // simpleTypeName returns typ without its namespace and nullability, as lookupConversion expects it.
 // From an array or generic type, it removes only a leading "System.".
-func baseType(typ string) string {
+func simpleTypeName(typ string) string {
 	typ = strings.TrimRight(typ, "?")
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return strings.TrimPrefix(typ[:i], "System.") + typ[i:]
@@ -149,8 +149,8 @@ func baseType(typ string) string {
 
 // isKnownType reports whether typ is allowed in a cast: it is a type with a conversion, Func or a
 // common collection type, or an array of such a type.
-func isType(typ string) bool {
-	typ = baseType(typ)
+func isKnownType(typ string) bool {
+	typ = simpleTypeName(typ)
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		typ = typ[strings.LastIndexByte(typ[:i], '.')+1 : i]
 	}

@@ -151,7 +151,7 @@ func (p *parser) newValue(off pos) node {
 	case p.accept("("):
 		args := p.args()
 		if len(args) > 0 || !p.tok.is("{") {
-			return &newNode{off, baseType(typ), args}
+			return &newNode{off, simpleTypeName(typ), args}
 		}
 	}
 	return p.object(off)
@@ -286,19 +286,19 @@ func (p *parser) interpolated() node {
 // cutAtPlaceholder returns the decoded text of raw before its first placeholder, and the offset of
 // that placeholder's brace, or len(raw) if there is none. A placeholder is an expression in braces,
 // such as {x} or {x:F2}; doubled braces are literal text.
-func cutAtPlaceholder(raw string, verbatim bool) (text string, size int) {
-	for size < len(raw) && (raw[size] != '{' || strings.HasPrefix(raw[size:], "{{")) {
-		if raw[size] == '{' {
-			size++
+func cutAtPlaceholder(raw string, verbatim bool) (text string, offset int) {
+	for offset < len(raw) && (raw[offset] != '{' || strings.HasPrefix(raw[offset:], "{{")) {
+		if raw[offset] == '{' {
+			offset++
 		}
-		size++
+		offset++
 	}
-	text = strings.NewReplacer("{{", "{", "}}", "}").Replace(raw[:size])
+	text = strings.NewReplacer("{{", "{", "}}", "}").Replace(raw[:offset])
 	if verbatim {
-		return strings.ReplaceAll(text, `""`, `"`), size
+		return strings.ReplaceAll(text, `""`, `"`), offset
 	}
 	text, _ = unescape(text)
-	return text, size
+	return text, offset
 }
 
 // placeholder parses the placeholder whose expression starts at off into part, and returns the

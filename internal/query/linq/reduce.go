@@ -13,7 +13,7 @@ import (
 // implements reduce.Function. It reuses its memory from call to call, and so is not safe for
 // concurrent use.
 type Reduce struct {
-	names []string
+	fieldNames []string
 
 	before      *pipeline     // the clauses before the grouping, which are usually empty
 	keys        []outputField // the expressions that compute the key of a row
@@ -35,7 +35,7 @@ type Reduce struct {
 // "results". mapFields lists the fields of the maps' rows, in any order. The reduce must return the
 // same fields, because its results are reduced again; a nil mapFields skips that check. The error
 // is a *CompileError.
-func CompileReduce(text string, fields []string) (*Reduce, error) {
+func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 	n, err := parse(text)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 			"it is written from r in results group r by r.Key into g select new { … }")
 	default:
 		red.compile(c, clauses, groupIndex)
-		red.checkFields(c, clauses, fields)
+		red.checkFields(c, clauses, mapFields)
 	}
 	if c.err != nil {
 		return nil, c.err
@@ -93,7 +93,7 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 		c.fail(clauses[last].offset(), "reduce results cannot be boosted", "")
 	}
 	for _, f := range red.fields {
-		red.names = append(red.names, f.name)
+		red.fieldNames = append(red.fieldNames, f.name)
 	}
 }
 
@@ -127,36 +127,36 @@ func (red *Reduce) compileKey(c *compiler, n node) {
 
 // checkFields verifies that the results can be reduced again: they need the same fields as the
 // maps' rows, including the fields of the key.
-func (red *Reduce) checkFields(c *compiler, clauses []clause, fields []string) {
+func (red *Reduce) checkFields(c *compiler, clauses []clause, mapFields []string) {
 	end := clauses[len(clauses)-1].offset()
 	for _, k := range red.keys {
 		if k.path == nil || k.path.slot != 0 || len(k.path.members) == 0 {
 			continue
 		}
-		if name := k.path.members[0].name; !slices.Contains(red.names, name) {
+		if name := k.path.members[0].name; !slices.Contains(red.fieldNames, name) {
 			c.fail(end, "the results lack '"+name+"', by which they are grouped",
 				"reduce results are reduced again, so they must include the key: "+name+" = g.Key")
 		}
 	}
-	if fields == nil {
+	if mapFields == nil {
 		return
 	}
-	for _, name := range fields {
-		if !slices.Contains(red.names, name) {
+	for _, name := range mapFields {
+		if !slices.Contains(red.fieldNames, name) {
 			c.fail(end, "the results lack '"+name+"', which the maps give",
-				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
+				"maps and reduce must return the same fields: "+strings.Join(mapFields, ", "))
 		}
 	}
-	for _, name := range red.names {
-		if !slices.Contains(fields, name) {
+	for _, name := range red.fieldNames {
+		if !slices.Contains(mapFields, name) {
 			c.fail(end, "the results have '"+name+"', which the maps do not give",
-				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
+				"maps and reduce must return the same fields: "+strings.Join(mapFields, ", "))
 		}
 	}
 }
 
 // Fields returns the names of the result fields.
-func (red *Reduce) Fields() []string { return red.names }
+func (red *Reduce) Fields() []string { return red.fieldNames }
 
 // AppendKey appends the values that form the key of row. They point into row, or into newly
 // allocated memory.

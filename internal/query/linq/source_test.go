@@ -37,7 +37,7 @@ func TestCompile_WhereEntityIsMapsEachCollection(t *testing.T) {
 	wantCollections(`from a in docs.Cats select new { a.Name }`, "Cats")
 }
 
-func TestCompile_RejectsWhereEntityIsWithoutNames(t *testing.T) {
+func TestCompile_RejectsInvalidWhereEntityIs(t *testing.T) {
 	wantError := func(text, want string) {
 		t.Helper()
 		if _, err := linq.Compile(text); err == nil || !strings.Contains(err.Error(), want) {

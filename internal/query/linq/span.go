@@ -103,7 +103,7 @@ func formatSpan(ticks int64, layout string) (string, bool) {
 	if layout == "" || layout == "c" || layout == "t" || layout == "T" {
 		return string(appendSpan(nil, ticks)), true
 	}
-	size := int64(min(magnitude(ticks), 1<<63-1))
+	absTicks := int64(min(magnitude(ticks), 1<<63-1))
 	var b strings.Builder
 	for i := 0; i < len(layout); {
 		c, n := layout[i], 1
@@ -117,15 +117,15 @@ func formatSpan(ticks int64, layout string) (string, bool) {
 		}
 		switch c {
 		case 'd':
-			b.WriteString(zeroPad(int(size/ticksPerDay), n))
+			b.WriteString(zeroPad(int(absTicks/ticksPerDay), n))
 		case 'h':
-			b.WriteString(zeroPad(int(size/ticksPerHour%24), n))
+			b.WriteString(zeroPad(int(absTicks/ticksPerHour%24), n))
 		case 'm':
-			b.WriteString(zeroPad(int(size/ticksPerMinute%60), n))
+			b.WriteString(zeroPad(int(absTicks/ticksPerMinute%60), n))
 		case 's':
-			b.WriteString(zeroPad(int(size/ticksPerSecond%60), n))
+			b.WriteString(zeroPad(int(absTicks/ticksPerSecond%60), n))
 		case 'f':
-			b.WriteString(zeroPad(int(size%ticksPerSecond), 7)[:min(n, 7)])
+			b.WriteString(zeroPad(int(absTicks%ticksPerSecond), 7)[:min(n, 7)])
 		case '\'':
 			end := strings.IndexByte(layout[i+1:], c)
 			if end < 0 {

@@ -10,7 +10,7 @@ var statics = withClasses(map[string]builtin{
 	"Enumerable.Repeat": {"vv", repeatValue},
 	"Enumerable.Empty":  {"", func(call) value { return listValue([]value{}) }},
 	"Array.Empty":       {"", func(call) value { return listValue([]value{}) }},
-	"Array.IndexOf":     {"vv", textMethods["IndexOf"].run},
+	"Array.IndexOf":     {"vv", textMethods["IndexOf"].impl},
 
 	"NoTracking.LoadDocument": {"vV", func(c call) value { return c.load(c.mapCtx.Peek) }},
 
@@ -20,7 +20,7 @@ var statics = withClasses(map[string]builtin{
 	"DateTimeOffset.ParseExact": {"vvVV", parseExact},
 	"DateTime.DaysInMonth":      {"vv", daysInMonth},
 	"DateTime.IsLeapYear":       {"v", func(c call) value { return boolValue(monthLength(int(c.number(0).int()), 2) == 29) }},
-	"DateTime.Compare":          {"vv", textMethods["CompareTo"].run},
+	"DateTime.Compare":          {"vv", textMethods["CompareTo"].impl},
 	"DateOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toDateOnly, "date") }},
 	"TimeOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toTimeOnly, "time") }},
 	"TimeOnly.FromTimeSpan":     {"v", func(c call) value { return c.convert(toTimeOnly, "time") }},
@@ -84,9 +84,9 @@ var stringFunctions = map[string]builtin{
 	"Join":               {"v*", join},
 	"IsNullOrEmpty":      {"v", func(c call) value { return boolValue(c.textArg(0) == "") }},
 	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textArg(0)) == "") }},
-	"Equals":             {"vvV", textMethods["Equals"].run},
+	"Equals":             {"vvV", textMethods["Equals"].impl},
 	"Compare":            {"vvV", compareStrings},
-	"CompareOrdinal":     {"vv", textMethods["CompareTo"].run},
+	"CompareOrdinal":     {"vv", textMethods["CompareTo"].impl},
 }
 
 // compareStrings implements string.Compare. The third argument selects case-insensitive comparison.

@@ -78,9 +78,9 @@ func (c call) mapText(fn func(string) string) value { return c.stringResult(fn(c
 
 // trim removes white space, or the characters of the arguments, from the receiver. trimFunc is
 // strings.TrimFunc or one of its variants for a single end.
-func (c call) trim(cut func(string, func(rune) bool) string) value {
+func (c call) trim(trimFunc func(string, func(rune) bool) string) value {
 	cutset := strings.Join(flattenStrings(c.args[1:]), "")
-	return c.stringResult(cut(c.textArg(0), func(r rune) bool {
+	return c.stringResult(trimFunc(c.textArg(0), func(r rune) bool {
 		if cutset == "" {
 			return unicode.IsSpace(r)
 		}

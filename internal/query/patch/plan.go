@@ -40,7 +40,7 @@ type Plan struct {
 	targetWrite *Write
 	writes      []Write // the other writes, in order
 	// sizeBytes is the approximate total size of the pending writes.
-	size         int
+	sizeBytes    int
 	generatedIDs int // number of IDs generated for new documents
 
 	// original is the target as it was read, or the input of PlanScript. Plan.finish clears its
@@ -122,24 +122,24 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 	if err != nil {
 		return err
 	}
-	exists := p.original.Data != nil
+	existed := p.original.Data != nil
 	// If the script put or deleted the target by its ID, that write overrides the script's changes
 	// to `this`.
 	explicitWrite := p.lastTargetWrite()
 	switch {
-	case !exists:
+	case !existed:
 		p.putDocument(data)
-		p.finish(Created, exists)
+		p.finish(Created, existed)
 	case explicitWrite != nil && explicitWrite.Data != nil:
 		// The script put the target, possibly into another collection.
-		p.finish(Patched, exists)
+		p.finish(Patched, existed)
 	case string(data.Text()) != string(p.original.Data.Text()):
 		if explicitWrite == nil {
 			p.putDocument(data)
 		}
-		p.finish(Patched, exists)
+		p.finish(Patched, existed)
 	default:
-		p.finish(NotModified, exists)
+		p.finish(NotModified, existed)
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func convertAction(a script.Action) Action {
 // putDocument plans a write of the target document.
 func (p *Plan) putDocument(data jsondoc.Doc) {
 	p.targetWrite = &Write{ID: p.request.ID, Data: data}
-	p.size += p.targetWrite.sizeBytes()
+	p.sizeBytes += p.targetWrite.sizeBytes()
 }
 
 // lastTargetWrite returns the last put or delete of the target document, or nil if there is none.
@@ -239,7 +239,7 @@ func (p *Plan) lastTargetWrite() (last *Write) {
 // add plans a write that the script requested through a host function.
 func (p *Plan) add(w Write) {
 	p.writes = append(p.writes, w)
-	p.size += w.sizeBytes()
+	p.sizeBytes += w.sizeBytes()
 }
 
 // observation records a read of a document extension, so that IsValid can repeat it and compare the
@@ -256,9 +256,9 @@ type observation struct {
 // metadata are not known yet. That does no harm if the status is Patched, because Apply then takes
 // them from the new version. With any other status, or if Show.Original is set, the outcome would
 // report the unknown values, so the patch must be planned again in the writer.
-func (p *Plan) finish(status Status, exists bool) {
+func (p *Plan) finish(status Status, existed bool) {
 	p.outcome.Status, p.outcome.ID = status, p.request.ID
-	if !exists {
+	if !existed {
 		return
 	}
 	doc := p.original
@@ -276,7 +276,7 @@ func (p *Plan) finish(status Status, exists bool) {
 }
 
 // SizeBytes returns approximately how many bytes Apply will write.
-func (p *Plan) SizeBytes() int { return p.size }
+func (p *Plan) SizeBytes() int { return p.sizeBytes }
 
 // Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
 // written, the change vector and the modification time are those of the original document, both in

@@ -57,7 +57,7 @@ func (o ordering) compare(a, b row) int {
 		return 0
 	}
 	if o.sortType == rql.OrderLong || o.sortType == rql.OrderDouble {
-		return compareNumbers(o.firstNumericValue(a), o.firstNumericValue(b))
+		return compareNilFirst(o.firstNumber(a), o.firstNumber(b))
 	}
 	textA, okA := o.text(a)
 	textB, okB := o.text(b)
@@ -67,7 +67,7 @@ func (o ordering) compare(a, b row) int {
 	case okA != okB:
 		return 1
 	case o.sortType == rql.OrderDefault:
-		return cmp.Or(compareNumbersFirst(o.firstValueAsNumber(a), o.firstValueAsNumber(b)), strings.Compare(textA, textB))
+		return cmp.Or(compareNilLast(o.textValueAsNumber(a), o.textValueAsNumber(b)), strings.Compare(textA, textB))
 	case o.sortType == rql.OrderAlphaNumeric:
 		return compareAlphaNumeric(textA, textB)
 	}
@@ -86,7 +86,7 @@ func (o ordering) text(r row) (text string, ok bool) {
 
 // textValueAsNumber finds the same value as ordering.text, and returns it if it is a number.
 // Otherwise it returns nil, even if a later value at o.path is a number.
-func (o ordering) firstValueAsNumber(r row) (n *big.Float) {
+func (o ordering) textValueAsNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
@@ -101,7 +101,7 @@ func (o ordering) firstValueAsNumber(r row) (n *big.Float) {
 
 // firstNumber returns the first number at o.path, skipping values of other types, or nil if there
 // is none. For the sort type long, it drops the fraction.
-func (o ordering) firstNumericValue(r row) (n *big.Float) {
+func (o ordering) firstNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
@@ -116,15 +116,15 @@ func (o ordering) firstNumericValue(r row) (n *big.Float) {
 }
 
 // compareNilLast compares two optional numbers. A number sorts before nil.
-func compareNumbersFirst(a, b *big.Float) int {
+func compareNilLast(a, b *big.Float) int {
 	if a == nil || b == nil {
-		return -compareNumbers(a, b)
+		return -compareNilFirst(a, b)
 	}
 	return a.Cmp(b)
 }
 
 // compareNilFirst compares two optional numbers. nil sorts before a number.
-func compareNumbers(a, b *big.Float) int {
+func compareNilFirst(a, b *big.Float) int {
 	switch {
 	case a == nil && b == nil:
 		return 0

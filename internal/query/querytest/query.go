@@ -211,9 +211,9 @@ func (g *queryGenerator) text(path string) string {
 // literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter. Arrays,
 // objects, and strings with backslashes or single quotes are always passed as parameters.
 func (g *queryGenerator) literalOrParam(v string) string {
-	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' ||
+	canBeLiteral := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' ||
 		v[0] == '"' && !strings.ContainsAny(v, `\'`)
-	if literal && !oneIn(g.t, 3, "parameter") {
+	if canBeLiteral && !oneIn(g.t, 3, "parameter") {
 		return v
 	}
 	g.params = append(g.params, v)

@@ -99,7 +99,7 @@ func (p *parser) call(word token, set *functionSet) Value {
 	defer p.leave()
 	f, declared := set.find(word.text), p.findDeclaration(word.text)
 	if f == nil && declared == nil {
-		p.unknownFunction(word, set)
+		p.failUnknownFunction(word, set)
 		return c
 	}
 	p.openParen()
@@ -124,7 +124,7 @@ func (s *functionSet) find(name string) *valueFunction {
 	return nil
 }
 
-func (p *parser) unknownFunction(word token, set *functionSet) {
+func (p *parser) failUnknownFunction(word token, set *functionSet) {
 	if p.err != nil {
 		return
 	}

@@ -29,7 +29,7 @@ func readCorpus(t testing.TB) []corpusCase {
 	t.Helper()
 	var cases []corpusCase
 	for _, name := range corpusFiles(t) {
-		cases = append(cases, readScript(t, name)...)
+		cases = append(cases, readCorpusFile(t, name)...)
 	}
 	return cases
 }
@@ -43,7 +43,7 @@ func corpusFiles(t testing.TB) []string {
 	return names
 }
 
-func readScript(t testing.TB, name string) []corpusCase {
+func readCorpusFile(t testing.TB, name string) []corpusCase {
 	t.Helper()
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -67,7 +67,7 @@ func readScript(t testing.TB, name string) []corpusCase {
 func TestParse_Corpus(t *testing.T) {
 	for _, name := range corpusFiles(t) {
 		t.Run(filepath.Base(name), func(t *testing.T) {
-			cases := readScript(t, name)
+			cases := readCorpusFile(t, name)
 			var blocks []string
 			for i, c := range cases {
 				got := parseAndDump(t, c.input)
@@ -77,13 +77,13 @@ func TestParse_Corpus(t *testing.T) {
 				}
 			}
 			if *update {
-				writeScript(t, name, strings.Join(blocks, "====\n"))
+				writeCorpusFile(t, name, strings.Join(blocks, "====\n"))
 			}
 		})
 	}
 }
 
-func writeScript(t *testing.T, name, text string) {
+func writeCorpusFile(t *testing.T, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 		t.Fatal(err)

@@ -214,7 +214,7 @@ func drawValue(t *rapid.T) rql.Value {
 		&rql.Call{Name: "id"})
 }
 
-func drawField(t *rapid.T) rql.Value {
+func drawLeftOperand(t *rapid.T) rql.Value {
 	return oneOf[rql.Value](t, "field", drawPath(t), drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "sum", Args: []rql.Value{drawPath(t)}},
 		&rql.Call{Name: "id", Args: []rql.Value{&rql.Path{Segments: []rql.Segment{{Name: "u"}}}}}, drawParam(t), drawNumber(t))
 }
@@ -245,13 +245,13 @@ func drawCondition(t *rapid.T, depth int) rql.Condition {
 }
 
 func drawPredicate(t *rapid.T) rql.Condition {
-	compare := &rql.Compare{Left: drawField(t), Op: rql.CompareOp(rapid.IntRange(0, 5).Draw(t, "op")), Right: drawValue(t)}
+	compare := &rql.Compare{Left: drawLeftOperand(t), Op: rql.CompareOp(rapid.IntRange(0, 5).Draw(t, "op")), Right: drawValue(t)}
 	search := &rql.Search{Field: drawPath(t), Terms: drawValue(t), Operator: rql.SearchOperator(rapid.IntRange(0, 2).Draw(t, "operator"))}
 	switch rapid.IntRange(0, 12).Draw(t, "predicate") {
 	case 0:
-		return &rql.Between{Operand: drawField(t), Low: drawValue(t), High: drawValue(t)}
+		return &rql.Between{Operand: drawLeftOperand(t), Low: drawValue(t), High: drawValue(t)}
 	case 1:
-		return &rql.In{Operand: drawField(t), All: oneInThree(t), List: drawMany(t, "list", 0, drawValue)}
+		return &rql.In{Operand: drawLeftOperand(t), All: oneInThree(t), List: drawMany(t, "list", 0, drawValue)}
 	case 2:
 		return &rql.Constant{Value: oneInThree(t)}
 	case 3:

@@ -6,10 +6,10 @@ func (p *printer) condition(c Condition) {
 	case *Or:
 		p.terms(c.Terms, " or ", isOr)
 	case *And:
-		p.terms(c.Terms, " and ", isBinaryLogical)
+		p.terms(c.Terms, " and ", isOrAnd)
 	case *Not:
 		p.text("not ")
-		p.term(c.Term, isLogicalOperator)
+		p.term(c.Term, isOrAndNot)
 	case *Constant:
 		p.value(&BoolLit{Value: c.Value})
 	case *Compare:
@@ -70,16 +70,16 @@ func isOr(c Condition) bool {
 }
 
 // isOrAnd reports whether c is an *Or or an *And. Such a term needs parentheses inside an *And.
-func isBinaryLogical(c Condition) bool {
+func isOrAnd(c Condition) bool {
 	_, ok := c.(*And)
 	return ok || isOr(c)
 }
 
 // isOrAndNot reports whether c is an *Or, an *And or a *Not. Such a term needs parentheses inside a
 // *Not.
-func isLogicalOperator(c Condition) bool {
+func isOrAndNot(c Condition) bool {
 	_, ok := c.(*Not)
-	return ok || isBinaryLogical(c)
+	return ok || isOrAnd(c)
 }
 
 // function prints a condition that has the form of a function call.

@@ -36,32 +36,32 @@ func (p *printer) selected(v Selected) {
 
 func (p *printer) facet(f *Facet) {
 	p.text("facet(")
-	n := 0
+	argCount := 0
 	if f.Field != nil {
 		p.path(f.Field)
-		n++
+		argCount++
 	}
 	if f.Setup != nil {
 		p.text("id(")
 		p.value(f.Setup)
 		p.text(")")
-		n++
+		argCount++
 	}
 	for _, r := range f.Ranges {
-		p.comma(n)
+		p.comma(argCount)
 		p.condition(r)
-		n++
+		argCount++
 	}
 	for _, a := range f.Aggregations {
-		p.comma(n)
+		p.comma(argCount)
 		p.text(a.Func + "(")
 		p.path(a.Path)
 		p.text(")")
 		p.alias(a.Alias)
-		n++
+		argCount++
 	}
 	if f.Options != nil {
-		p.comma(n)
+		p.comma(argCount)
 		p.value(f.Options)
 	}
 	p.text(")")

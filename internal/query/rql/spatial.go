@@ -21,7 +21,7 @@ func (p *parser) spatial() (Condition, bool) {
 			p.next()
 			p.next()
 			p.next()
-			return p.inParens(pos, func(p *parser, pos Pos) Condition { return p.spatialTest(f, pos) }), true
+			return p.inParens(pos, func(p *parser, pos Pos) Condition { return p.spatialArgs(f, pos) }), true
 		}
 	}
 	return nil, false
@@ -29,7 +29,7 @@ func (p *parser) spatial() (Condition, bool) {
 
 // spatialArgs parses the arguments of the spatial condition f: a field, a shape, and an optional
 // tolerated distance error.
-func (p *parser) spatialTest(f SpatialFunc, pos Pos) Condition {
+func (p *parser) spatialArgs(f SpatialFunc, pos Pos) Condition {
 	s := &Spatial{Pos: pos, Func: f, Field: p.spatialField()}
 	p.comma()
 	s.Shape = p.shape()

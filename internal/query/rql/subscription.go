@@ -22,8 +22,8 @@ func ParseSubscription(text string) (*Subscription, error) {
 	s := &Subscription{Query: p.query()}
 	if p.err == nil {
 		s.Revisions = p.subscriptionSource(&s.From)
-		p.checkSelected(s.Select)
-		p.checkIncluded(s.Include)
+		p.checkSubscriptionSelect(s.Select)
+		p.checkSubscriptionIncludes(s.Include)
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -81,7 +81,7 @@ func (p *parser) subscriptionSource(f *From) bool {
 
 // checkSubscriptionCondition rejects the conditions that a subscription cannot use, because they
 // need an index, only affect ranking, or depend on the current time.
-func (p *parser) checkCondition(c Condition) {
+func (p *parser) checkSubscriptionCondition(c Condition) {
 	const searchHint = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
 	switch c := c.(type) {
 	case *Compare:
@@ -110,7 +110,7 @@ func (p *parser) checkCondition(c Condition) {
 	}
 }
 
-func (p *parser) checkSelected(s *Select) {
+func (p *parser) checkSubscriptionSelect(s *Select) {
 	const aggregateHint = "it sends documents one by one; use a query for results over many documents"
 	if s == nil {
 		return
@@ -130,7 +130,7 @@ func (p *parser) checkSelected(s *Select) {
 	}
 }
 
-func (p *parser) checkIncluded(items []Include) {
+func (p *parser) checkSubscriptionIncludes(items []Include) {
 	for _, item := range items {
 		switch item.(type) {
 		case *IncludePath, *IncludeCounters, *IncludeTimeSeries:

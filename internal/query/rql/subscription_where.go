@@ -26,8 +26,8 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 	c := p.rqlPrimary()
 	if p.err == nil && p.endsCondition() && (saved.tok.kind == tokenOpenParen || !saved.looksLikeScript(c, p.last.end)) {
 		if saved.tok.kind != tokenOpenParen {
-			p.checkCondition(c)
-			p.countCall(c)
+			p.checkSubscriptionCondition(c)
+			p.countIfDeclaredCall(c)
 			p.errIsFinal = p.err != nil
 		}
 		return c
@@ -83,20 +83,20 @@ func (p *parser) looksLikeScript(c Condition, end int) bool {
 }
 
 // countIfDeclaredCall counts c as a JavaScript condition if it calls a declared function.
-func (p *parser) countCall(c Condition) {
+func (p *parser) countIfDeclaredCall(c Condition) {
 	switch c := c.(type) {
 	case *Test:
-		p.countScript(c.Pos)
+		p.countScriptCondition(c.Pos)
 	case *Compare:
 		if call, ok := c.Left.(*Call); ok && p.findDeclaration(call.Name) != nil {
-			p.countScript(c.Pos)
+			p.countScriptCondition(c.Pos)
 		}
 	}
 }
 
 // countScriptCondition counts one JavaScript condition, which begins at pos, and fails if there are
 // now more than ScriptTestsMax.
-func (p *parser) countScript(pos Pos) {
+func (p *parser) countScriptCondition(pos Pos) {
 	if p.scriptCount++; p.scriptCount > ScriptTestsMax {
 		p.stop(&LimitError{pos, "the number of JavaScript conditions", ScriptTestsMax})
 	}
@@ -108,7 +108,7 @@ func (p *parser) countScript(pos Pos) {
 // which is more helpful.
 func (p *parser) scriptTest(expr *expression, rqlErr error) Condition {
 	pos := p.tok.pos
-	p.countScript(pos)
+	p.countScriptCondition(pos)
 	p.lex.pos = pos
 	if expr.msg != "" {
 		p.lex.moveTo(pos.Off + expr.errOff)
@@ -162,11 +162,11 @@ func readExpression(text string, isTerminator func(javascript.Token) bool) expre
 	for braces := 0; expr.msg == ""; {
 		bracket, inBrackets := s.InnermostBracket()
 		t := s.Next()
-		complete := last.EndsValue || last.Is("}")
+		afterValue := last.EndsValue || last.Is("}")
 		switch {
 		case !inBrackets && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") ||
-			(complete || expr.end == 0 && !isCallOrMember(text, t)) && isTerminator(t)):
-			if !complete {
+			(afterValue || expr.end == 0 && !isCallOrMember(text, t)) && isTerminator(t)):
+			if !afterValue {
 				expr.fail(t.Off, "expected a value", "")
 				expr.ambiguous = true
 			}
@@ -216,8 +216,8 @@ func (expr *expression) checkToken(last, t javascript.Token) {
 	}
 }
 
-func (expr *expression) fail(pos int, msg, hint string) {
-	expr.errOff, expr.msg, expr.hint = pos, msg, hint
+func (expr *expression) fail(off int, msg, hint string) {
+	expr.errOff, expr.msg, expr.hint = off, msg, hint
 }
 
 // textWithEquality returns the text of the expression with each single = replaced by ==.

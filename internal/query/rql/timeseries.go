@@ -19,7 +19,7 @@ func (p *parser) timeSeries() *TimeSeries {
 	t.Range = p.timeRange()
 	var seen [len(seriesClauses)]bool
 	for p.tok.kind == tokenIdent {
-		i := p.seriesClause()
+		i := p.seriesClauseIndex()
 		if i < 0 {
 			p.failExpectedWithHint("a clause or the end of the time series",
 				didYouMean(p.tok.text, append(seriesClauses[:], "between", "last", "first")...))
@@ -40,7 +40,7 @@ var seriesClauses = [...]string{"load", "where", "group", "select", "scale", "of
 
 // seriesClauseIndex returns the index in seriesClauses of the clause that begins at the current
 // token, or -1.
-func (p *parser) seriesClause() int {
+func (p *parser) seriesClauseIndex() int {
 	for i, w := range seriesClauses {
 		if p.isWord(w) {
 			return i

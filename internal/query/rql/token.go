@@ -35,14 +35,14 @@ type token struct {
 
 // isWord reports whether t is an unquoted word that equals keyword, ignoring case. keyword must be
 // in lower case.
-func (t *token) isWord(lower string) bool {
-	return t.kind == tokenIdent && foldEqual(t.text, lower)
+func (t *token) isWord(keyword string) bool {
+	return t.kind == tokenIdent && foldEqual(t.text, keyword)
 }
 
 // foldEqual reports whether s equals keyword, ignoring the case of ASCII letters in s. keyword must
 // be lower-case ASCII.
-func foldEqual(s, lower string) bool {
-	if len(s) != len(lower) {
+func foldEqual(s, keyword string) bool {
+	if len(s) != len(keyword) {
 		return false
 	}
 	for i := range len(s) {
@@ -50,7 +50,7 @@ func foldEqual(s, lower string) bool {
 		if 'A' <= c && c <= 'Z' {
 			c += 'a' - 'A'
 		}
-		if c != lower[i] {
+		if c != keyword[i] {
 			return false
 		}
 	}

@@ -73,7 +73,7 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 	if o.Sample <= 0 {
 		o.Sample = SampleDefault
 	}
-	d := describer{Description: Description{Collection: c.Name, Documents: total, Fields: []*Field{}}, metadata: o.Metadata}
+	d := describer{Description: Description{Collection: c.Name, Documents: total, Fields: []*Field{}}, includeMetadata: o.Metadata}
 	size, sampledBytes := int64(min(o.Sample, SampleMax)), 0
 	for doc, err := range c.sample(total, size) {
 		if err == nil {
@@ -100,10 +100,10 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 // describer collects fields in a tree, so that a known field is found without allocating.
 type describer struct {
 	Description
-	metadata   bool
-	fieldCount int // number of fields so far
-	valuesLeft int // number of values of the current document that may still be visited
-	buf        []byte
+	includeMetadata bool
+	fieldCount      int // number of fields so far
+	valuesLeft      int // number of values of the current document that may still be visited
+	buf             []byte
 }
 
 // walk records the fields or items of v, the value at f, recursively.
@@ -146,7 +146,7 @@ func (d *describer) childField(f *Field, name []byte) *Field {
 	if child := f.fields[string(name)]; child != nil {
 		return child
 	}
-	if f == &d.root && !d.metadata && string(name) == "@metadata" {
+	if f == &d.root && !d.includeMetadata && string(name) == "@metadata" {
 		return nil
 	}
 	if d.fieldCount == FieldsMax || len(name) > pathBytesMax || f != &d.root && len(f.fields) == objectFieldsMax {

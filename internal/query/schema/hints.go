@@ -68,8 +68,8 @@ type cachedHints struct {
 // mistakes that was already checked in the current second, the cost is one map lookup.
 //
 // It returns the errors of ctx and of the store.
-func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, now time.Time) ([]Hint, error) {
-	hash, period := names.NamesHash(), now.UnixNano()/int64(recheckAfter)
+func (p *Presence) Hints(ctx context.Context, source Source, queryFields QueryFields, now time.Time) ([]Hint, error) {
+	hash, period := queryFields.NamesHash(), now.UnixNano()/int64(recheckAfter)
 	p.mu.RLock()
 	cached, ok := p.hintCache[hash]
 	p.mu.RUnlock()
@@ -77,14 +77,14 @@ func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, 
 	if ok && cached.hints == nil {
 		return nil, nil
 	}
-	return p.computeHints(ctx, source, names, period, cached, ok)
+	return p.computeHints(ctx, source, queryFields, period, cached, ok)
 }
 
 // computeHints is the slow path of Hints. cached is the query's entry in the cache, and isFresh is
 // true if that entry is from the current period. Its hints are then reused if the collection has
 // not changed since.
 func (p *Presence) computeHints(
-	ctx context.Context, source Source, names QueryFields, period int64, cached cachedHints, isFresh bool,
+	ctx context.Context, source Source, queryFields QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {
 	entry := cachedHints{period: period}
 	err := p.withCollection(source, func(c Collection) (err error) {
@@ -99,7 +99,7 @@ func (p *Presence) computeHints(
 	}
 	if err == nil && entry.state.documents > 0 {
 		h := hintBuilder{Presence: p, source: source, period: period, scanBudget: queryScanMax}
-		entry.hints, err = h.fieldHints(ctx, names.Mentions())
+		entry.hints, err = h.fieldHints(ctx, queryFields.Mentions())
 	}
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (p *Presence) computeHints(
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	evictIfFull(p.hintCache, cachedHintsMax)
-	p.hintCache[names.NamesHash()] = entry
+	p.hintCache[queryFields.NamesHash()] = entry
 	return entry.hints, nil
 }
 

@@ -29,18 +29,18 @@ func (c Collection) stats() (documents, lastEtag int64, err error) {
 // iteration releases them and restarts after the last document.
 func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
-		for from, more := etag, true; more; {
+		for from, restart := etag, true; restart; {
 			c.releasePages()
 			docs := c.Store.Since(c.Tx, from, 0)
 			if c.Name != "" {
 				docs = c.Store.InCollection(c.Tx, c.Name, from)
 			}
-			more = false
+			restart = false
 			for doc, err := range docs {
 				if !yield(doc, err) || err != nil {
 					return
 				}
-				if from, more = doc.Etag, c.Tx.PinnedBytes() >= heldBytesMax; more {
+				if from, restart = doc.Etag, c.Tx.PinnedBytes() >= heldBytesMax; restart {
 					break
 				}
 			}

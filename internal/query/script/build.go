@@ -11,7 +11,7 @@ import (
 
 // buildRoot converts a whole document to an engine value, which the caller owns. An empty doc
 // becomes {}. A non-empty id marks the value as a document for functions such as id().
-func (rn *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
+func (rn *run) buildRoot(doc jsondoc.Doc, id string) lib.TJSValue {
 	if len(doc) == 0 {
 		return rn.newLazy(jsondoc.Value{}, id)
 	}

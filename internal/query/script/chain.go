@@ -44,7 +44,7 @@ type chainScanner struct {
 type chain struct {
 	// keepUnchanged is true if no access in this chain may be made optional. JavaScript forbids
 	// optional chains after new, a prefix ++ or --, super and import, and before a tagged template.
-	strict bool
+	keepUnchanged bool
 	// pending holds the insertions for the accesses so far. They take effect when the chain ends,
 	// unless keepUnchanged is set or the chain turns out to be an assignment target.
 	pending []Insertion
@@ -56,10 +56,10 @@ func (c *chainScanner) top() *chain { return &c.stack[len(c.stack)-1] }
 // if any.
 func (c *chainScanner) endChain(operator string) {
 	t := c.top()
-	if !t.strict && !isAssignment(operator) {
+	if !t.keepUnchanged && !isAssignment(operator) {
 		c.insertions = append(c.insertions, t.pending...)
 	}
-	t.pending, t.strict = t.pending[:0], false
+	t.pending, t.keepUnchanged = t.pending[:0], false
 }
 
 // isAssignment reports whether operator modifies the operand before it, as =, += and a postfix ++
@@ -91,7 +91,7 @@ func (c *chainScanner) beginChain() {
 		c.endChain("")
 	}
 	if !c.last.EndsValue && (c.last.Text == "new" || c.last.Is("++") || c.last.Is("--")) {
-		c.top().strict = true
+		c.top().keepUnchanged = true
 	}
 }
 
@@ -103,7 +103,7 @@ func (c *chainScanner) handleName(t javascript.Token) {
 	case !c.last.Is("?."):
 		c.beginChain()
 		if t.Text == "super" || t.Text == "import" {
-			c.top().strict = true
+			c.top().keepUnchanged = true
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (c *chainScanner) handleTemplate(t javascript.Token) {
 	if t.Text[0] == '}' {
 		c.closeBracket()
 	} else if c.last.EndsValue { // a tagged template
-		c.top().strict = true
+		c.top().keepUnchanged = true
 	} else {
 		c.beginChain()
 	}
@@ -142,7 +142,7 @@ func (c *chainScanner) handlePunctuator(t javascript.Token) {
 		}
 	case ".", "?.":
 		if c.last.Text == "new" { // new.target
-			c.top().strict = true
+			c.top().keepUnchanged = true
 		}
 	case "++", "--":
 		if t.EndsValue {

@@ -18,7 +18,7 @@ func applyInsertions(source string, list []script.Insertion) string {
 	return w.String() + source[copied:]
 }
 
-func TestOptionalChains_RewriteReadsOnly(t *testing.T) {
+func TestOptionalChains_RewriteReadsButNotAssignments(t *testing.T) {
 	wantRewritten := func(source, want string) {
 		t.Helper()
 		if got := applyInsertions(source, script.OptionalChains(source)); got != want {

@@ -15,7 +15,7 @@ import (
 
 func TestCompile_ReportsErrorPosition(t *testing.T) {
 	e := newEngine(t, 1)
-	wantParseError := func(source string, line, col int, caret string) {
+	wantParseError := func(source string, line, col int, wantExcerpt string) {
 		t.Helper()
 		_, err := e.Compile(source, script.PatchBody)
 		parseErr := new(script.ParseError)
@@ -23,8 +23,8 @@ func TestCompile_ReportsErrorPosition(t *testing.T) {
 			t.Errorf("%q: got %v, want a ParseError", source, err)
 			return
 		}
-		if parseErr.Line != line || parseErr.Col != col || !strings.HasSuffix(parseErr.Error(), caret) || fault.Of(err) != fault.Invalid {
-			t.Errorf("%q: got line %d, column %d\n%s\nwant %d, %d\n%s", source, parseErr.Line, parseErr.Col, parseErr, line, col, caret)
+		if parseErr.Line != line || parseErr.Col != col || !strings.HasSuffix(parseErr.Error(), wantExcerpt) || fault.Of(err) != fault.Invalid {
+			t.Errorf("%q: got line %d, column %d\n%s\nwant %d, %d\n%s", source, parseErr.Line, parseErr.Col, parseErr, line, col, wantExcerpt)
 		}
 	}
 	wantParseError("this.x = = 1", 1, 10, "  this.x = = 1\n           ^")
@@ -32,7 +32,7 @@ func TestCompile_ReportsErrorPosition(t *testing.T) {
 	wantParseError("if (this.x) {", 1, 14, "  if (this.x) {\n               ^")
 }
 
-func TestRun_ReportsExceptionPosition(t *testing.T) {
+func TestRun_ReportsErrorsWithPositionAndOutput(t *testing.T) {
 	e := newEngine(t, 1)
 	_, err := runPatch(t, e, "function f(x) {\n  x.y.z = 1;\n}\noutput('before', {a: 1});\nf({});", script.Input{})
 	scriptErr := new(script.ScriptError)

@@ -16,7 +16,7 @@ import (
 // TestRun_FastPathMatchesEngine compares the two.
 
 // fastStatement is one statement of a fast-path program.
-type fastStep struct {
+type fastStatement struct {
 	op      fastOp
 	path    []string // path of the field, relative to `this`
 	operand fastOperand
@@ -47,7 +47,7 @@ const (
 	// document for each statement. The engine prints it only once, which is better for larger
 	// documents and longer programs.
 	fastDocumentBytesMax = 1 << 20
-	fastStepsMax         = 8
+	fastStatementsMax    = 8
 )
 
 const (
@@ -77,8 +77,8 @@ type fastConstants map[string]string
 
 // parseFastStatements returns the statements of source if all of them qualify for the fast path,
 // and nil otherwise.
-func parseFastSteps(source string) []fastStep {
-	var steps []fastStep
+func parseFastStatements(source string) []fastStatement {
+	var statements []fastStatement
 	constants := fastConstants{}
 	for statement := range strings.FieldsFuncSeq(unwrapBlock(source), func(c rune) bool { return c == ';' || c == '\n' }) {
 		statement = strings.Trim(statement, " \r\t")
@@ -91,13 +91,13 @@ func parseFastSteps(source string) []fastStep {
 			constants[m[1]] = m[2]
 			continue
 		}
-		step, ok := constants.parseStep(statement)
-		if !ok || len(steps) == fastStepsMax || slices.ContainsFunc(steps, step.overlaps) {
+		parsed, ok := constants.parseStatement(statement)
+		if !ok || len(statements) == fastStatementsMax || slices.ContainsFunc(statements, parsed.overlaps) {
 			return nil
 		}
-		steps = append(steps, step)
+		statements = append(statements, parsed)
 	}
-	return steps
+	return statements
 }
 
 // unwrapBlock removes the braces of a block at the end of source. A patch by query has that form:
@@ -117,38 +117,38 @@ func unwrapBlock(source string) string {
 // document as it was before both statements: a number that ends with its original value keeps its
 // original text. The fast path sees only the result of the previous statement, and cannot reproduce
 // that.
-func (s fastStep) overlaps(other fastStep) bool {
+func (s fastStatement) overlaps(other fastStatement) bool {
 	n := min(len(s.path), len(other.path))
 	return slices.Equal(s.path[:n], other.path[:n])
 }
 
-func (consts fastConstants) parseStep(statement string) (fastStep, bool) {
+func (consts fastConstants) parseStatement(statement string) (fastStatement, bool) {
 	if m := assignStatement.FindStringSubmatch(statement); m != nil {
-		return consts.makeStep(opSet, m[1], m[2])
+		return consts.makeStatement(opSet, m[1], m[2])
 	}
 	if m := incrementStatement.FindStringSubmatch(statement); m != nil {
-		return consts.makeStep(fastOp(m[2][0]), m[1], "1")
+		return consts.makeStatement(fastOp(m[2][0]), m[1], "1")
 	}
 	if m := compoundAssignStatement.FindStringSubmatch(statement); m != nil {
-		return consts.makeStep(fastOp(m[2][0]), m[1], m[3])
+		return consts.makeStatement(fastOp(m[2][0]), m[1], m[3])
 	}
 	if m := arithmeticStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] {
-		return consts.makeStep(fastOp(m[3][0]), m[1], m[4])
+		return consts.makeStatement(fastOp(m[3][0]), m[1], m[4])
 	}
 	if m := addOrSetStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
-		return consts.makeStep(opAddOrSet, m[1], m[4])
+		return consts.makeStatement(opAddOrSet, m[1], m[4])
 	}
-	return fastStep{}, false
+	return fastStatement{}, false
 }
 
-func (consts fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
+func (consts fastConstants) makeStatement(op fastOp, path, operand string) (statement fastStatement, ok bool) {
 	names := strings.Split(path, ".")
 	if names[0] != "this" && consts[names[0]] != "this" {
-		return step, false
+		return statement, false
 	}
-	step = fastStep{op: op, path: names[1:]}
-	step.operand, ok = consts.parseOperand(operand)
-	return step, ok && !isInherited(step.operand.arg) && !slices.ContainsFunc(step.path, isInherited)
+	statement = fastStatement{op: op, path: names[1:]}
+	statement.operand, ok = consts.parseOperand(operand)
+	return statement, ok && !isInherited(statement.operand.arg) && !slices.ContainsFunc(statement.path, isInherited)
 }
 
 // parseOperand parses args.name, its shorthand $name, a constant that refers to a field of args, or
@@ -186,19 +186,19 @@ func isInherited(name string) bool {
 
 // runFast runs p without the engine. If that is not possible, it returns false and has no effect.
 func (p *Program) runFast(in *Input) (Result, bool) {
-	if len(p.fastSteps) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
+	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
 		in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
 	}
 	doc := in.Document
-	for i := range p.fastSteps {
-		next, ok := p.fastSteps[i].apply(doc, in.Args)
+	for i := range p.fastStatements {
+		next, ok := p.fastStatements[i].apply(doc, in.Args)
 		if !ok {
 			return Result{}, false
 		}
 		doc = next
 	}
-	result := Result{Steps: len(p.fastSteps)}
+	result := Result{Steps: len(p.fastStatements)}
 	if &doc[0] == &in.Document[0] {
 		result.Document = append([]byte(nil), doc.Text()...)
 		return result, true
@@ -210,7 +210,7 @@ func (p *Program) runFast(in *Input) (Result, bool) {
 
 // apply returns doc with the statement applied. It returns doc itself if nothing changes, and false
 // if the statement needs the engine.
-func (s *fastStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
+func (s *fastStatement) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 	parent := doc.Root()
 	for _, name := range s.path[:len(s.path)-1] {
 		parent, _ = parent.Field(name)
@@ -248,7 +248,7 @@ func (o *fastOperand) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
 
 // newValue returns the JSON text of the field's new value, using buf as scratch space. It returns
 // false if the statement needs the engine.
-func (s *fastStep) newValue(buf []byte, old jsondoc.Value, exists bool, operand jsondoc.Value) ([]byte, bool) {
+func (s *fastStatement) newValue(buf []byte, old jsondoc.Value, exists bool, operand jsondoc.Value) ([]byte, bool) {
 	if s.op == opSet || s.op == opAddOrSet && (!exists || isFalsy(old)) {
 		if operand.Kind() != jsondoc.Number {
 			return operand.Raw(), true

@@ -181,7 +181,7 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 			if result.Doc == nil {
 				return jsUndefined()
 			}
-			return rn.root(result.Doc, result.ID)
+			return rn.buildRoot(result.Doc, result.ID)
 		}
 	}
 	return rn.throwHostError(err)

@@ -15,11 +15,11 @@ import (
 // on it behaves as an ordinary object, and the field value serves only to preserve the order of
 // fields and the text of numbers when the object is printed.
 type lazyObject struct {
-	value        jsondoc.Value
-	id           string // the document ID, if this is the root of a document
-	materialized bool
-	sealed       bool    // Object.preventExtensions was called
-	children     []child // nested arrays and objects read before materialization, cached to preserve their identity
+	value         jsondoc.Value
+	id            string // the document ID, if this is the root of a document
+	materialized  bool
+	nonExtensible bool    // Object.preventExtensions was called
+	children      []child // nested arrays and objects read before materialization, cached to preserve their identity
 }
 
 // child is an array or object nested in a lazy object. The run holds a reference to it.
@@ -230,7 +230,7 @@ func (r *runtime) defineOwnProperty(
 	if o == nil {
 		return -1
 	}
-	if o.sealed && lib.XJS_GetOwnProperty(r.tls, r.ctx, 0, obj, prop) == 0 {
+	if o.nonExtensible && lib.XJS_GetOwnProperty(r.tls, r.ctx, 0, obj, prop) == 0 {
 		r.throw("TypeError", "object is not extensible")
 		return -1
 	}
@@ -238,7 +238,7 @@ func (r *runtime) defineOwnProperty(
 }
 
 func (r *runtime) isExtensible(_ *libc.TLS, _ uintptr, obj lib.TJSValue) int32 {
-	if o := r.lookupLazy(obj); o != nil && o.sealed {
+	if o := r.lookupLazy(obj); o != nil && o.nonExtensible {
 		return 0
 	}
 	return 1
@@ -249,6 +249,6 @@ func (r *runtime) preventExtensions(_ *libc.TLS, _ uintptr, obj lib.TJSValue) in
 	if o == nil {
 		return -1
 	}
-	o.sealed = true
+	o.nonExtensible = true
 	return 1
 }

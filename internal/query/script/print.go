@@ -222,12 +222,12 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 			return p.rn.takeException()
 		}
 		ok, err := p.value(item, original, hasOrigin)
-		isNull := p.undefinedAsNull && isUndefined(item)
+		printAsNull := p.undefinedAsNull && isUndefined(item)
 		r.free(item)
 		switch {
 		case err != nil:
 			return err
-		case isNull:
+		case printAsNull:
 			p.out = append(p.out, "null"...)
 		case !ok:
 			p.out = p.out[:start]

@@ -34,11 +34,11 @@ const (
 // Program is a compiled script. It is not tied to a runtime, and any number of runs can use it
 // concurrently.
 type Program struct {
-	kind      Kind
-	source    string
-	rewritten RewrittenSource // the text that was compiled; its Original is source
-	bytecode  []byte
-	fastSteps []fastStep // set if the program can run on the fast path, without the engine
+	kind           Kind
+	source         string
+	rewritten      RewrittenSource // the text that was compiled; its Original is source
+	bytecode       []byte
+	fastStatements []fastStatement // set if the program can run on the fast path, without the engine
 }
 
 // Source returns the source that was passed to Compile.
@@ -54,17 +54,17 @@ const headLines = 1
 // wrapSource returns source wrapped in a function, in two ways: runText is executed, and checkText
 // is only compiled. The two use different brackets, so a source that escapes its wrapper by closing
 // brackets and opening new ones can compile in one of them, but not in both.
-func wrapSource(source string, kind Kind) (run, check string) {
+func wrapSource(source string, kind Kind) (runText, checkText string) {
 	head, tail := "", "\n"
 	if kind == Expression {
 		head, tail = "return (", "\n);"
 	}
-	check = `(class{static m(args){` + head + "\n" + source + tail + "}})"
+	checkText = `(class{static m(args){` + head + "\n" + source + tail + "}})"
 	if kind == PatchBody {
 		scope, end := paramScope(findParams(source))
 		head, tail = scope, tail+end
 	}
-	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", check
+	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", checkText
 }
 
 // compiler is a runtime with eval enabled, which compiling requires. The runtimes that run scripts
@@ -85,7 +85,7 @@ func newCompiler() (*compiler, error) {
 func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	prog := &Program{kind: kind, source: source, rewritten: RewrittenSource{Original: source}}
 	if kind == PatchBody {
-		prog.fastSteps = parseFastSteps(source)
+		prog.fastStatements = parseFastStatements(source)
 		prog.rewritten.Insertions = OptionalChains(source)
 	}
 	err := c.compileRewritten(prog)

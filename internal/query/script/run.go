@@ -257,9 +257,9 @@ func (rn *run) callProgram(p *Program, f lib.TJSValue) (Result, error) {
 		}
 	}
 	document, args := rn.in.Document, rn.in.Args
-	this := rn.root(document, rn.in.ID)
+	this := rn.buildRoot(document, rn.in.ID)
 	defer r.free(this)
-	argsValue := rn.root(args, "")
+	argsValue := rn.buildRoot(args, "")
 	defer r.free(argsValue)
 	if isException(this) || isException(argsValue) {
 		return Result{}, rn.takeException()
@@ -267,7 +267,7 @@ func (rn *run) callProgram(p *Program, f lib.TJSValue) (Result, error) {
 	callArgs := make([]lib.TJSValue, 1, 1+len(rn.in.ExtraArgs))
 	callArgs[0] = argsValue
 	for _, v := range rn.in.ExtraArgs {
-		extra := rn.root(v.Doc, v.ID)
+		extra := rn.buildRoot(v.Doc, v.ID)
 		defer r.free(extra)
 		callArgs = append(callArgs, extra)
 	}

@@ -160,10 +160,10 @@ func drawOrdering[T any](t *rapid.T, f field[T]) ordering[T] {
 
 // drawOrderBy draws a direction for each ordering. It returns the order by clause, which is empty
 // if there are no orderings, and a function that returns the sort keys of an item.
-func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys func(T) []sortKey) {
+func drawOrderBy[T any](t *rapid.T, orderings []ordering[T]) (text string, keys func(T) []sortKey) {
 	text = " order by "
-	desc := make([]bool, len(orders))
-	for i, o := range orders {
+	desc := make([]bool, len(orderings))
+	for i, o := range orderings {
 		if i > 0 {
 			text += ", "
 		}
@@ -172,12 +172,12 @@ func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys f
 			desc[i] = true
 		}
 	}
-	if len(orders) == 0 {
+	if len(orderings) == 0 {
 		text = ""
 	}
 	return text, func(x T) []sortKey {
-		sortKeys := make([]sortKey, len(orders))
-		for i, o := range orders {
+		sortKeys := make([]sortKey, len(orderings))
+		for i, o := range orderings {
 			sortKeys[i] = o.key(x)
 			sortKeys[i].desc = desc[i]
 		}

@@ -26,7 +26,7 @@ type Definition struct {
 // indexField is a field of an index: its expression in each language, and a function that computes
 // its value.
 type indexField struct {
-	name, csharp, script string // the field's name, its C# expression and its JavaScript expression
+	name, csharp, javaScript string // the field's name, its C# expression and its JavaScript expression
 	// pool holds the literals that conditions compare the field with.
 	pool []string
 	// value computes the field for the order d and, in a fan-out index, one of its lines. ok is
@@ -124,7 +124,7 @@ func (s *Shop) DrawDefinition(t *rapid.T) Definition {
 		}
 	}
 	if useJavaScript {
-		d.writeScript()
+		d.writeJavaScript()
 	} else {
 		d.writeCSharp()
 	}
@@ -171,11 +171,11 @@ func (d *Definition) writeCSharp() {
 	}
 }
 
-// writeScript generates Maps and Reduce in JavaScript.
-func (d *Definition) writeScript() {
+// writeJavaScript generates Maps and Reduce in JavaScript.
+func (d *Definition) writeJavaScript() {
 	var fields, companyFields []string
 	for _, item := range d.indexFields {
-		fields = append(fields, item.name+": "+item.script)
+		fields = append(fields, item.name+": "+item.javaScript)
 		if item.companyField == "id" {
 			companyFields = append(companyFields, item.name+": id(c)")
 		} else if item.companyField != "" {
@@ -364,11 +364,11 @@ func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 		matches = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
-	var orders []ordering[document]
+	var orderings []ordering[document]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
-		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
+		orderings = append(orderings, drawOrdering(t, oneOf(t, fields, "by")))
 	}
-	orderBy, sortKeys := orderByClause(t, orders)
+	orderBy, sortKeys := drawOrderBy(t, orderings)
 	q := Query{Text: text + orderBy, Size: -1}
 	q.KeepDuplicates = d.fanOut && oneIn(t, 2, "keep duplicates")
 	deduplicate := d.fanOut && d.keyCount == 0 && !q.KeepDuplicates

@@ -59,7 +59,7 @@ func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 func (source *facetSource) drawFacet(t *rapid.T, matches []document, i int) (text string, result object) {
 	var buckets []bucket
 	var arguments []string
-	name, mode := "@AllResults", ""
+	name, optionsParam := "@AllResults", ""
 	kind := rapid.IntRange(0, 3).Draw(t, "facet")
 	switch {
 	case len(source.numericFields) > 0 && kind == 0:
@@ -75,23 +75,23 @@ func (source *facetSource) drawFacet(t *rapid.T, matches []document, i int) (tex
 		name = strings.TrimPrefix(f.name, "o.")
 		arguments = []string{f.name}
 		buckets = termBuckets(matches, f)
-		mode = oneOf(t, []string{"", "desc", "most", "few"}, "options")
+		optionsParam = oneOf(t, []string{"", "desc", "most", "few"}, "options")
 	}
-	sums := source.numericFields[:rapid.IntRange(0, len(source.numericFields)).Draw(t, "sums")]
-	if len(arguments) == 0 && len(sums) == 0 {
-		sums = source.numericFields[:1]
+	aggregatedFields := source.numericFields[:rapid.IntRange(0, len(source.numericFields)).Draw(t, "sums")]
+	if len(arguments) == 0 && len(aggregatedFields) == 0 {
+		aggregatedFields = source.numericFields[:1]
 	}
-	for _, path := range sums {
+	for _, path := range aggregatedFields {
 		arguments = append(arguments, "sum(o."+path+")", "avg(o."+path+")", "min(o."+path+")", "max(o."+path+")")
 	}
-	if mode != "" {
-		arguments = append(arguments, "$"+mode)
+	if optionsParam != "" {
+		arguments = append(arguments, "$"+optionsParam)
 	}
 	text = "facet(" + strings.Join(arguments, ", ") + ")"
 	if i == 1 {
 		text, name = text+" as Second", "Second"
 	}
-	return text, facetResult(name, buckets, sums, mode)
+	return text, facetResult(name, buckets, aggregatedFields, optionsParam)
 }
 
 // rangeBuckets returns a bucket for each of three ranges. Two conditions joined by "and" may be
@@ -151,10 +151,10 @@ func termBuckets(matches []document, f field[document]) []bucket {
 // facetResult returns the expected result of a facet. It sorts and pages the buckets according to
 // the options in the query parameter named optionsParam (see drawFacetQuery), if any. For each
 // bucket, it computes the aggregations of each of aggregatedFields.
-func facetResult(name string, buckets []bucket, sums []string, mode string) object {
+func facetResult(name string, buckets []bucket, aggregatedFields []string, optionsParam string) object {
 	byCount := func(a, b bucket) int { return cmp.Compare(len(a.rows), len(b.rows)) }
 	var rest []bucket
-	switch mode {
+	switch optionsParam {
 	case "desc":
 		slices.Reverse(buckets)
 	case "most":
@@ -168,10 +168,10 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 	values, remaining, hits := []any{}, []any{}, 0
 	for _, b := range buckets {
 		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.rows)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
-		if len(sums) == 0 {
+		if len(aggregatedFields) == 0 {
 			values = append(values, base)
 		}
-		for _, path := range sums {
+		for _, path := range aggregatedFields {
 			v := maps.Clone(base)
 			aggregate(v, b.rows, path)
 			values = append(values, v)

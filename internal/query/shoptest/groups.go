@@ -66,7 +66,7 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 			"sum(" + sum.text + ")", func(g group) []any { return []any{toJSONNumber(g.sums[i])} }, numbers[:11], nil,
 		})
 	}
-	aggregates := len(fields)
+	aggregateCount := len(fields)
 	for i, k := range keys {
 		if !k.wholeArray {
 			fields = append(fields, field[group]{
@@ -79,17 +79,17 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 		groups = slices.DeleteFunc(groups, func(g group) bool { return !c.matches(g) })
 		text += " where " + c.text
 	}
-	var orders []ordering[group]
+	var orderings []ordering[group]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		i := rapid.IntRange(0, len(fields)-1).Draw(t, "by")
 		o := drawOrdering(t, fields[i])
 		// Aggregates sort as numbers unless the query specifies a type.
-		if i < aggregates && !strings.Contains(o.text, " as ") {
+		if i < aggregateCount && !strings.Contains(o.text, " as ") {
 			o.key = func(g group) sortKey { return typedSortKey(fields[i].values(g), true, false) }
 		}
-		orders = append(orders, o)
+		orderings = append(orderings, o)
 	}
-	orderBy, sortKeys := orderByClause(t, orders)
+	orderBy, sortKeys := drawOrderBy(t, orderings)
 	q := Query{Text: text + orderBy + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
 	q.drawPage(t)
 	for _, g := range groups {

@@ -96,21 +96,21 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 	applyFilter := func(c condition[document]) {
 		matches = slices.DeleteFunc(matches, func(d document) bool { return !c.matches(d) })
 	}
-	writeOrder := true // Results are in the order of their last writes, unless an index serves the query.
+	inWriteOrder := true // Results are in the order of their last writes, unless an index serves the query.
 	if oneIn(t, 3, "where") {
 		c := drawCondition(t, fields, 2)
 		applyFilter(c)
 		text += " where " + c.text
-		writeOrder = false
+		inWriteOrder = false
 	}
-	var orders []ordering[document]
+	var orderings []ordering[document]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
-		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
+		orderings = append(orderings, drawOrdering(t, oneOf(t, fields, "by")))
 	}
 	if oneIn(t, 4, "by id") {
-		orders = append(orders, ordering[document]{"id()", func(d document) sortKey { return sortKey{present: true, text: d.id} }})
+		orderings = append(orderings, ordering[document]{"id()", func(d document) sortKey { return sortKey{present: true, text: d.id} }})
 	}
-	orderBy, sortKeys := orderByClause(t, orders)
+	orderBy, sortKeys := drawOrderBy(t, orderings)
 	text += orderBy + " load o.Company as c"
 	if oneIn(t, 4, "filter") {
 		c := drawCondition(t, fields, 1)
@@ -140,7 +140,7 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 	}
 	for _, d := range matches {
 		r := row{id: d.id, projection: selected.apply(d), sortKeys: sortKeys(d)}
-		if writeOrder && len(orders) == 0 {
+		if inWriteOrder && len(orderings) == 0 {
 			r.sortKeys = []sortKey{intKey(d.writeNumber)}
 		}
 		q.Want.rows = append(q.Want.rows, r)
@@ -182,18 +182,18 @@ func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 	if w.distinct = oneIn(t, 3, "distinct"); w.distinct {
 		columns = columns[:1]
 	}
-	text, script := " select ", form == 3
+	text, isJavaScript := " select ", form == 3
 	if w.distinct {
 		text += "distinct "
 	}
-	if script {
+	if isJavaScript {
 		text += "{ "
 	}
 	for i, c := range columns {
 		if i > 0 {
 			text += ", "
 		}
-		if script {
+		if isJavaScript {
 			expression, _, _ := strings.Cut(c.text, " as ")
 			expression = strings.Replace(expression, "o.At.Month",
 				"/^[0-9]/.test(o.At) ? new Date(o.At + (o.At.length == 19 ? 'Z' : '')).getUTCMonth() + 1 : null", 1)
@@ -204,7 +204,7 @@ func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 			text += c.text
 		}
 	}
-	if script {
+	if isJavaScript {
 		text += " }"
 	}
 	return projection{text, func(d document) any {

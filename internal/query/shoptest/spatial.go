@@ -204,11 +204,11 @@ func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
 		}
 		q.Text += " where " + clause
 	}
-	var orders []ordering[document]
+	var orderings []ordering[document]
 	if oneIn(t, 2, "near") {
-		orders = append(orders, drawDistanceOrdering(t))
+		orderings = append(orderings, drawDistanceOrdering(t))
 	}
-	orderBy, sortKeys := orderByClause(t, orders)
+	orderBy, sortKeys := drawOrderBy(t, orderings)
 	q.Text += orderBy
 	if len(q.Want.optional) == 0 {
 		q.drawPage(t)

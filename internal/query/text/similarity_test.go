@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-func TestJaroWinkler(t *testing.T) {
+func TestJaroWinkler_MatchesPaperExamples(t *testing.T) {
 	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
 		for _, got := range []float64{text.JaroWinkler([]byte(a), []byte(b)), text.JaroWinkler([]byte(b), []byte(a))} {
@@ -26,7 +26,7 @@ func TestJaroWinkler(t *testing.T) {
 	wantSimilarity("é", "é", 1)
 }
 
-func TestBigramSimilarity(t *testing.T) {
+func TestBigramSimilarity_CountsSharedBigrams(t *testing.T) {
 	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
 		if got := text.BigramSimilarity([]byte(a), []byte(b)); math.Abs(got-want) > 1e-9 {

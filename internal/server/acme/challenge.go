@@ -24,7 +24,7 @@ const (
 // before the CA looks it up for either.
 func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order) error {
 	var ready []protocol.Challenge
-	var records []record
+	var records []txtRecord
 	var unsolvedNames []string
 	for _, url := range acmeOrder.Authorizations {
 		authz, err := a.ca.GetAuthorization(ctx, a.account, url)
@@ -40,7 +40,7 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 		case unsolved != "":
 			unsolvedNames = append(unsolvedNames, unsolved)
 		case c.Type == challengeDNS:
-			records = append(records, record{c.DNS01TXTRecordName(), c.DNS01KeyAuthorization()})
+			records = append(records, txtRecord{c.DNS01TXTRecordName(), c.DNS01KeyAuthorization()})
 		}
 		ready = append(ready, c)
 	}
@@ -97,7 +97,7 @@ func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorizat
 // setRecords creates the TXT records through the hook, and waits until all resolvers return them.
 // It saves the records in the state first, so that they are removed later even if this attempt is
 // interrupted.
-func (a *attempt) setRecords(ctx context.Context, records []record) error {
+func (a *attempt) setRecords(ctx context.Context, records []txtRecord) error {
 	if records == nil {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (a *attempt) removeRecords(ctx context.Context) {
 
 // runHook runs the operator's DNS program (Options.Hook) for the record r. operation is "SetTxt" or
 // "RemoveTxt".
-func (a *attempt) runHook(ctx context.Context, operation string, r record) error {
+func (a *attempt) runHook(ctx context.Context, operation string, r txtRecord) error {
 	if _, err := a.opts.Hook.Call(ctx, subprocess.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
 		return errcode.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
 	}

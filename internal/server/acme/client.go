@@ -85,7 +85,7 @@ func (c *Client) StateName() string {
 }
 
 // accountStoreName returns the name of c's account in a Store. There is one account for each CA.
-func (c *Client) accountName() string { return "account-" + shortDigest(c.opts.Directory) }
+func (c *Client) accountStoreName() string { return "account-" + shortDigest(c.opts.Directory) }
 
 // shortDigest returns the first 8 bytes of the SHA-256 hash of text, as 16 hexadecimal digits.
 func shortDigest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
@@ -154,10 +154,10 @@ func (a *attempt) save(ctx context.Context) error {
 // also recreates an account that the CA has lost.
 func (a *attempt) ensureAccount(ctx context.Context) error {
 	var saved account
-	err := loadJSON(a.store, a.accountName(), &saved)
+	err := loadJSON(a.store, a.accountStoreName(), &saved)
 	if err == nil && saved.Key == nil {
 		if saved.Key, err = newKey(); err == nil {
-			err = saveJSON(ctx, a.store, a.accountName(), saved)
+			err = saveJSON(ctx, a.store, a.accountStoreName(), saved)
 		}
 	}
 	if err != nil {

@@ -58,7 +58,7 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 // thumbprint returns the hash of the public key of the account in store.
 func (c *Client) thumbprint(store Store) (string, error) {
 	var saved account
-	if err := loadJSON(store, c.accountName(), &saved); err != nil {
+	if err := loadJSON(store, c.accountStoreName(), &saved); err != nil {
 		return "", err
 	}
 	key, err := parseKey(saved.Key)

@@ -47,7 +47,7 @@ func (a *attempt) runOrder(ctx context.Context) error {
 	if o.Status != protocol.StatusValid {
 		return a.abandon(ctx, errcode.ACMERejected.Errorf("the order is %s (%s)", o.Status, describeProblem(o.Error)))
 	}
-	return a.download(ctx, o)
+	return a.downloadAndSave(ctx, o)
 }
 
 // resumeOrder returns the order in progress, or the zero value if there is none that can still
@@ -182,7 +182,7 @@ func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Orde
 
 // downloadAndSave downloads the certificate of a valid order, removes the order's TXT records, and
 // replaces the saved state with one that has the certificate and no order.
-func (a *attempt) download(ctx context.Context, o protocol.Order) error {
+func (a *attempt) downloadAndSave(ctx context.Context, o protocol.Order) error {
 	chains, err := a.ca.GetCertificateChain(ctx, a.account, o.Certificate)
 	if err != nil {
 		return err

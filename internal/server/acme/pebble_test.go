@@ -213,12 +213,12 @@ func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 // steps, fewer than 30.
 func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	p := acmetest.Start(t)
-	accounts, tried := map[string][]byte{}, map[string]bool{}
-	ids := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
-	for stop := 0; ; stop++ {
-		h := newHarness(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
-		if stop > 8 { // The runs up to 8 interrupt the creation of the account, so each needs a new one.
-			h.saved = accounts
+	sharedStore, tried := map[string][]byte{}, map[string]bool{}
+	idPattern := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
+	for run := 0; ; run++ {
+		h := newHarness(t, p, fmt.Sprintf("n%d.test", run), fmt.Sprintf("*.n%d.test", run))
+		if run > 8 { // The runs up to 8 interrupt the creation of the account, so each needs a new one.
+			h.saved = sharedStore
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		seen, stoppedAt := map[string]int{}, ""
@@ -226,7 +226,7 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		// which adds requests. The random IDs in URLs and the hashes in the store's names are
 		// removed, so that a step has the same name in every run.
 		h.onStep = func(stepName string) error {
-			stepName = ids.ReplaceAllString(stepName, "")
+			stepName = idPattern.ReplaceAllString(stepName, "")
 			seen[stepName]++
 			if step := fmt.Sprint(stepName, " #", seen[stepName]); stoppedAt == "" && !tried[step] {
 				stoppedAt, tried[step] = step, true
@@ -236,7 +236,7 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		}
 		_, err := h.client().Obtain(ctx, h)
 		if cancel(); stoppedAt == "" {
-			if t.Logf("stopped at %d steps", stop); err != nil || stop < 30 {
+			if t.Logf("stopped at %d steps", run); err != nil || run < 30 {
 				t.Fatal(err)
 			}
 			return
@@ -244,7 +244,7 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		t.Log(stoppedAt)
 		h.onStep = noFault
 		h.obtain()
-		if wantOrders(t, p, stop+1); p.HookCalls(fmt.Sprintf(`RemoveTxt","Name":"_acme-challenge.n%d.test`, stop)) < 2 {
+		if wantOrders(t, p, run+1); p.HookCalls(fmt.Sprintf(`RemoveTxt","Name":"_acme-challenge.n%d.test`, run)) < 2 {
 			t.Fatal("TXT records were not removed")
 		}
 	}

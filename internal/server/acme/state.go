@@ -66,13 +66,13 @@ type State struct {
 
 // order is an order in progress. Its status is not saved, but fetched from the CA.
 type order struct {
-	Key     []byte   // private key of the new certificate, PKCS #8
-	URL     string   // empty if it is unknown whether the CA received the order
-	Records []record // TXT records that the hook may have set
+	Key     []byte      // private key of the new certificate, PKCS #8
+	URL     string      // empty if it is unknown whether the CA received the order
+	Records []txtRecord // TXT records that the hook may have set
 }
 
 // txtRecord is a DNS TXT record.
-type record struct{ Name, Value string }
+type txtRecord struct{ Name, Value string }
 
 // LoadState returns the state saved under name, which comes from Client.StateName. It returns the
 // zero value if there is none.

@@ -35,15 +35,15 @@ func isBelow(permission, other string) bool {
 // reading.
 func minPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
-	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
-	administration := []string{
+	readsByPost := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
+	adminRoutesWithoutPrefix := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",
 		"POST /transactions/replay", "POST /timeseries/names/config", "GET /debug/txinfo", "GET /debug/info-package",
 	}
 	path, isDatabaseRoute := strings.CutPrefix(route, "/databases/{db}")
-	isRead := (method == "GET" || method == "HEAD") && path != "/hilo/next" || path == "/snapshots" || method == "POST" && slices.Contains(postedReads, path)
+	isRead := (method == "GET" || method == "HEAD") && path != "/hilo/next" || path == "/snapshots" || method == "POST" && slices.Contains(readsByPost, path)
 	switch admin := strings.HasPrefix(path, "/admin/"); {
-	case isDatabaseRoute && (admin || slices.Contains(administration, method+" "+path)):
+	case isDatabaseRoute && (admin || slices.Contains(adminRoutesWithoutPrefix, method+" "+path)):
 		return "database admin"
 	case isDatabaseRoute && isRead:
 		return "database read"

@@ -124,7 +124,7 @@ func statusFor(err error) web.ErrorStatus {
 		web.IsError[*query.MissingFieldError](err),
 		web.IsError[*inverted.QueryError](err):
 		status.Type = exceptionPrefix + "InvalidQueryException"
-	case web.IsError[*query.SorterError](err):
+	case web.IsError[*query.UnknownSorterError](err):
 		status = web.ErrorStatus{
 			Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Sorters.SorterDoesNotExistException",
 		}
@@ -259,8 +259,8 @@ func appendError(r *web.Request, typ, message string, err error) {
 		r.Quote(conflict.ID)
 		r.IntField(`,"LargestEtag":`, conflict.LargestEtag)
 	}
-	if moved, ok := errors.AsType[*database.ReadSetChangedError](err); ok {
-		docapi.WriteReadSetConflict(r, moved)
+	if changed, ok := errors.AsType[*database.ReadSetChangedError](err); ok {
+		docapi.WriteReadSetConflict(r, changed)
 	}
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		r.Str(`,"Import":`)

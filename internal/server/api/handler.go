@@ -99,8 +99,8 @@ func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err)
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf, Budget: h.responseBudget}
-	resp.Conn.ResponseWriter, resp.Conn.Request, resp.Conn.Timeout = w, hr, h.idleTimeout
-	resp.Writer = &resp.Conn
+	resp.TimeoutWriter.ResponseWriter, resp.TimeoutWriter.Request, resp.TimeoutWriter.Timeout = w, hr, h.idleTimeout
+	resp.Writer = &resp.TimeoutWriter
 	r := web.Request{
 		Response: &resp, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
 		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget,

@@ -93,8 +93,8 @@ func limitCases() []limitCase {
 		{"name of an identity", 512, "bytes", "POST", db + "/identity/next?name=" + tooLong(512), ""},
 		{"name of a database", 128, "characters", "PUT", "/admin/databases?name=" + tooLong(128), `{}`},
 		{
-			"seconds that a snapshot is held", int(database.LeaseMax.Seconds()), "", "POST",
-			fmt.Sprintf("%s/snapshots?seconds=%d", db, int(database.LeaseMax.Seconds())+1), "",
+			"seconds that a snapshot is held", int(database.LeaseDurationMax.Seconds()), "", "POST",
+			fmt.Sprintf("%s/snapshots?seconds=%d", db, int(database.LeaseDurationMax.Seconds())+1), "",
 		},
 		{"snapshots of a database at a time", database.LeasesMax, "", "POST", db + "/snapshots", ""},
 	}

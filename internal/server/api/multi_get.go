@@ -70,8 +70,8 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 // only asks for an explanation of its query, or needs no index. It also returns nil if the outer
 // request names a snapshot that the client opened earlier. Errors are ignored here; they are
 // reported when the inner request runs.
-func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (snapshot *executor.IndexSnapshot) {
-	inner, err := newInnerRequest(outer, v, &web.Response{})
+func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, entry jsondoc.Value) (snapshot *executor.IndexSnapshot) {
+	inner, err := newInnerRequest(outer, entry, &web.Response{})
 	rt, dbName, _ := h.router.Find(inner.Method, inner.Path)
 	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase ||
 		!strings.HasSuffix(rt.Path, "/queries") ||
@@ -97,11 +97,11 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotS
 }
 
 // appendInnerResponse runs one inner request and appends its response to the outer response.
-func (h *Handler) appendInnerResponse(outer *web.Request, v jsondoc.Value, snapshot *executor.IndexSnapshot) error {
+func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, snapshot *executor.IndexSnapshot) error {
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf}
 	defer func() { web.PutBuffer(buf, resp.Buf) }()
-	inner, err := newInnerRequest(outer, v, &resp)
+	inner, err := newInnerRequest(outer, entry, &resp)
 	inner.QueryIndex = snapshot
 	if err == nil {
 		err = web.CallWithRecover(inner, h.serveInner)
@@ -152,17 +152,17 @@ func (h *Handler) serveInner(r *web.Request) error {
 
 // newInnerRequest builds the request that entry, an element of Requests, describes. It returns a
 // request even on error, so that the caller can write an error response to it.
-func newInnerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
+func newInnerRequest(outer *web.Request, entry jsondoc.Value, resp *web.Response) (*web.Request, error) {
 	r := &web.Request{
 		Response: resp, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
 		Caller: outer.Caller, SnapshotToken: outer.SnapshotToken, Tx: outer.Tx,
 	}
-	if v.Kind() != jsondoc.Object {
-		return r, &web.InvalidError{What: "an entry of Requests", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
+	if entry.Kind() != jsondoc.Object {
+		return r, &web.InvalidError{What: "an entry of Requests", JSON: web.Truncate(string(entry.Raw())), Want: "a JSON object"}
 	}
-	method, err1 := web.StringField(v, "Method")
-	url, err2 := web.StringField(v, "Url")
-	query, err3 := web.StringField(v, "Query")
+	method, err1 := web.StringField(entry, "Method")
+	url, err2 := web.StringField(entry, "Url")
+	query, err3 := web.StringField(entry, "Query")
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return r, err
 	}
@@ -178,14 +178,14 @@ func newInnerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*
 		r.Path = "/databases/" + outer.DBName + r.Path
 	}
 	r.Params = web.ParseParams(r.RawQuery)
-	if headers, ok := v.Field("Headers"); ok && headers.Kind() == jsondoc.Object {
+	if headers, ok := entry.Field("Headers"); ok && headers.Kind() == jsondoc.Object {
 		for name, value := range headers.Fields() {
 			if value.Kind() == jsondoc.String {
 				r.Header.Set(name, value.Str())
 			}
 		}
 	}
-	if content, ok := v.Field("Content"); ok && content.Kind() != jsondoc.Null {
+	if content, ok := entry.Field("Content"); ok && content.Kind() != jsondoc.Null {
 		text := content.Raw()
 		if content.Kind() == jsondoc.String {
 			text = content.Bytes(nil)

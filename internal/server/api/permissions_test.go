@@ -122,7 +122,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	t.Run("a reader's export omits secrets in the database record", func(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1",
 			`{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
-			"ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
+			"ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").DatabaseRecordETag(t))
 		if resp := sendAs(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(resp.Body, "canary") ||
 			!strings.Contains(resp.Body, "Expiration") {
 			t.Error(resp.Body)

@@ -19,7 +19,7 @@ const httpPage = "../../../docs/http.md"
 
 // docs/http.md has a section for each route. Each section starts with text that is generated from
 // the route's description, between markers, and continues with prose that is not generated.
-func TestDocument_CoversEveryRoute(t *testing.T) {
+func TestHTTPDocs_CoverEveryRoute(t *testing.T) {
 	t.Parallel()
 	content, err := os.ReadFile(httpPage)
 	if err != nil {

@@ -137,8 +137,8 @@ func (l *Log) writeLocked(e Entry) error {
 // holds the entries of one day, up to fileBytesMax or a quarter of Options.KeepBytes, because
 // retention can delete only whole files. If the file's size was changed externally, fitsLocked
 // reports false, which leaves that file untouched.
-func (l *Log) fitsLocked(e Entry, bytes int) bool {
-	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(bytes) > min(fileBytesMax, l.opts.KeepBytes/4) {
+func (l *Log) fitsLocked(e Entry, lineBytes int) bool {
+	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(lineBytes) > min(fileBytesMax, l.opts.KeepBytes/4) {
 		return false
 	}
 	info, err := l.opts.FS.Stat(path.Join(l.opts.Dir, l.file.name))

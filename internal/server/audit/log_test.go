@@ -214,7 +214,7 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 	}
 }
 
-func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
+func TestLog_LosesNothingToOneFailedDiskOperation(t *testing.T) {
 	for i := range 30 {
 		disk := errorfs.New(memfs.New())
 		fx := newFixture(t, disk)
@@ -313,14 +313,14 @@ func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 			}
 		}
 		fx.reopen()
-		var entries, counted, authenticated int
+		var entries, counted, credentialBytes int
 		for page := fx.list(0, 1000); len(page) > 0; page = fx.list(page[len(page)-1].Number, 1000) {
 			for _, e := range page {
-				entries, counted, authenticated = entries+1, counted+int(max(e.Count, 1)), authenticated+len(e.Credential)
+				entries, counted, credentialBytes = entries+1, counted+int(max(e.Count, 1)), credentialBytes+len(e.Credential)
 			}
 		}
-		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || authenticated == 0 {
-			t.Errorf("%s: %d entries count %d of %d refusals, authenticated caller listed: %t; want few entries that count all refusals and list that caller", name, entries, counted, sent+1, authenticated > 0)
+		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || credentialBytes == 0 {
+			t.Errorf("%s: %d entries count %d of %d refusals, authenticated caller listed: %t; want few entries that count all refusals and list that caller", name, entries, counted, sent+1, credentialBytes > 0)
 		}
 	}
 	checkFlood("one address", func(int) string { return "192.0.2.1" }, 30)

@@ -25,7 +25,7 @@ type sourceBudget struct {
 	// fullAt is the time at which the token bucket will be full again. Each new source moves it
 	// newSourceInterval later. The bucket is empty while fullAt is at least sourcesMax intervals in
 	// the future.
-	refilledAt time.Time
+	fullAt time.Time
 }
 
 // source is the key under which refusals are counted together. Anonymous callers are identified by
@@ -54,10 +54,10 @@ func (r *refusalLimiter) admit(e Entry) bool {
 		counter.count++
 		return false
 	}
-	if budget.refilledAt.Before(e.Time) {
-		budget.refilledAt = e.Time
+	if budget.fullAt.Before(e.Time) {
+		budget.fullAt = e.Time
 	}
-	if len(budget.sources) >= sourcesMax || budget.refilledAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
+	if len(budget.sources) >= sourcesMax || budget.fullAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
 		if budget.others.count++; budget.others.count == 1 {
 			budget.others.due = e.Time.Add(summaryIntervalFirst)
 		}
@@ -67,7 +67,7 @@ func (r *refusalLimiter) admit(e Entry) bool {
 	if budget.sources == nil {
 		budget.sources = map[source]*refusalCounter{}
 	}
-	budget.refilledAt = budget.refilledAt.Add(newSourceInterval)
+	budget.fullAt = budget.fullAt.Add(newSourceInterval)
 	budget.sources[key] = &refusalCounter{interval: summaryIntervalFirst, due: e.Time.Add(summaryIntervalFirst)}
 	return true
 }

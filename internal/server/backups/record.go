@@ -78,11 +78,11 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 	inactive := []json.RawMessage{}
 	for item := range tasks.Items() {
 		task, _ := backupdef.Parse(item.Raw())
-		b, isActive := d.BackupByID(task.TaskID)
-		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups),
+		b, hasActiveID := d.BackupByID(task.TaskID)
+		isStoredAsInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups),
 			taskconfig.InactiveTask{TaskID: task.TaskID, Name: task.Name, Disabled: task.Disabled})
 		switch {
-		case !isActive || isInactive && task.Name != b.Name:
+		case !hasActiveID || isStoredAsInactive && task.Name != b.Name:
 			inactive = append(inactive, item.Raw())
 		case !isSameTask(task, RedactedBackup(d, b)):
 			return nil, &state.BackupConflictError{

@@ -58,7 +58,7 @@ func Job(rep *Replica) job.Job {
 	return job.Job{
 		Name:           state.BackupKind,
 		Placement:      job.OneNode,
-		Tasks:          rep.definitions,
+		Definitions:    rep.definitions,
 		FailureMessage: "backup task stopped, and starts again",
 	}
 }

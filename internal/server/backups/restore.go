@@ -57,13 +57,13 @@ type RestoreResult struct {
 
 // Open opens source and lists the backups in it. It fails if this node's settings do not allow the
 // target, but does not check the caller's permissions. The caller closes the result.
-func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Backup, error) {
+func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Location, error) {
 	return s.openBackup(ctx, source, nil)
 }
 
 // openBackup implements Open. A caller that reads more than the listing passes s.pins, which
 // protects the backups that it reads from retention.
-func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *restore.Pins) (*restore.Backup, error) {
+func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *restore.Pins) (*restore.Location, error) {
 	task := func(ctx context.Context, from restore.TaskSource) (objstore.Destination, *archive.Key, string, error) {
 		d, key, err := s.taskSource(ctx, from.Database, from.TaskID, from.Target)
 		id, _ := s.cluster.State().DatabaseID(from.Database)
@@ -119,7 +119,7 @@ type restoration struct {
 	// report publishes the progress of the operation.
 	report func(any)
 
-	backup  *restore.Backup
+	backup  *restore.Location
 	path    plan.RestorePath // the backups to restore; empty if there are exports
 	exports []restore.Export // dump files without a manifest
 

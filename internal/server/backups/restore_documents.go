@@ -75,15 +75,15 @@ func (req *DocumentsRequest) check() error {
 // which the documents are restored, which is nil if the request names none.
 type documentsSource struct {
 	*DocumentsRequest
-	backup      *restore.Backup
+	backup      *restore.Location
 	path        plan.RestorePath
-	key         *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
+	pagesKey    *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
 	destination *database.DB
 }
 
 // openDocumentsSource finds the restore point and the destination of a request. It returns the
 // errors that can be detected before any page is fetched. The caller closes the result.
-func (s *Service) findDocuments(ctx context.Context, req *DocumentsRequest) (d *documentsSource, err error) {
+func (s *Service) openDocumentsSource(ctx context.Context, req *DocumentsRequest) (d *documentsSource, err error) {
 	if err := req.check(); err != nil {
 		return nil, err
 	}
@@ -113,22 +113,22 @@ func (d *documentsSource) findRestorePoint() (err error) {
 			"or restore the whole backup with Encrypted set to false", last.Database, d.destination.Name())
 	}
 	if pagesEncrypted {
-		d.key = new([archive.KeyBytes]byte)
-		return d.backup.DatabaseKey(d.path, d.key)
+		d.pagesKey = new([archive.KeyBytes]byte)
+		return d.backup.DatabaseKey(d.path, d.pagesKey)
 	}
 	return nil
 }
 
 func (d *documentsSource) close() {
-	if d.key != nil {
-		clear(d.key[:])
+	if d.pagesKey != nil {
+		clear(d.pagesKey[:])
 	}
 	_ = d.backup.Close() // the backup was only read
 }
 
 // withDocuments opens the restore point, calls fn with it, and closes it.
 func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
-	b, cleanup, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
+	b, cleanup, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.pagesKey, d.selection())
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (req *DocumentsRequest) selection() browse.Selection {
 // cleanup to close and remove it. archiveKey decrypts the files of the backup. pagesKey is the key
 // of the original database; it is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
-	ctx context.Context, t objstore.Target, key *archive.Key, p plan.RestorePath, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
+	ctx context.Context, t objstore.Target, archiveKey *archive.Key, p plan.RestorePath, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, cleanup func(), err error) {
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()
@@ -167,7 +167,7 @@ func (s *Service) openRestorePoint(
 			return nil, nil, err
 		}
 	}
-	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: opts, Only: selection}); err != nil {
+	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: archiveKey, Path: p, Database: opts, Only: selection}); err != nil {
 		opts.DestroyKey()
 		return nil, nil, explainKeyError(err)
 	}
@@ -197,7 +197,7 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 func (s *Service) PreviewDocuments(
 	ctx context.Context, req DocumentsRequest, preview func(backup, current *database.DB, point DocumentsPoint) error,
 ) error {
-	d, err := s.findDocuments(ctx, &req)
+	d, err := s.openDocumentsSource(ctx, &req)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (s *Service) PreviewDocuments(
 // StartDocumentsRestore starts a server operation that writes documents from a backup into a
 // database, as new versions.
 func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsRequest) (operation.ID, error) {
-	d, err := s.findDocuments(ctx, &req)
+	d, err := s.openDocumentsSource(ctx, &req)
 	if err != nil {
 		return 0, err
 	}

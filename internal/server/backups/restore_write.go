@@ -42,7 +42,7 @@ func (r *restoration) writeDatabase(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	opts, err := r.databaseOptions(ctx)
+	opts, err := r.storeKeyAndLoadOptions(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 
 // storeKeyAndLoadOptions stores the chosen key of the new database, if any, and returns the options
 // to open the database.
-func (r *restoration) databaseOptions(ctx context.Context) (database.Options, error) {
+func (r *restoration) storeKeyAndLoadOptions(ctx context.Context) (database.Options, error) {
 	record, err := r.service.cluster.State().Find(r.name)
 	if err != nil {
 		return database.Options{}, err
@@ -230,7 +230,7 @@ func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *cl
 	} else {
 		setCompression(db, data.RecordField("DocumentsCompression"))
 	}
-	files := r.logicalFiles(ctx)
+	files := r.prepareLogicalFiles(ctx)
 	var openers []logical.File
 	for _, f := range files {
 		r.copied.TotalFiles++
@@ -269,7 +269,7 @@ type logicalFile struct {
 
 // prepareLogicalFiles returns the files to import, in order. It also fills in r.origin and r.result
 // from the last of them.
-func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
+func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalFile) {
 	for _, e := range r.exports {
 		files = append(files, logicalFile{e.Name, e.Size, func() (io.ReadCloser, error) { return r.backup.Target.Get(ctx, e.Name, 0, -1) }})
 		r.origin, r.result.Kind, r.result.LastFileName = state.Origin{Database: e.Database, Time: e.Time}, archive.Logical, path.Base(e.Name)

@@ -29,9 +29,9 @@ type Status struct {
 // owner and whether it is paused, and Status holds what is specific to backups.
 type Task struct {
 	state.Backup
-	Task   job.TaskStatus
-	Status schedule.Status
-	Live   bool // whether Status is the owner's current status rather than the last saved status
+	JobStatus job.TaskStatus
+	Status    schedule.Status
+	Live      bool // whether Status is the owner's current status rather than the last saved status
 }
 
 // SavedStatus returns the status of a database's backups without contacting other nodes: the live
@@ -45,18 +45,18 @@ func (s *Service) SavedStatus(st *state.State, d *state.Database) Status {
 	}
 	status.Unknown = rep == nil && d.Encrypted && len(d.Backups) > 0
 	for _, b := range d.Backups {
-		t := Task{Backup: b, Task: jobs.Status(st, d, b.Task())}
+		t := Task{Backup: b, JobStatus: jobs.Status(st, d, b.Task())}
 		if rep != nil {
 			t.Status, t.Live = rep.backups.Status(b.ID)
 		}
 		if !t.Live {
-			t.Status = schedule.ParseStatus(t.Task.Progress.Position, b.ID).Resume(b, s.now().UTC())
-			if r := t.Status.Running; r != nil && (r.Node != t.Task.Owner.Tag || t.Task.Task.Paused) {
+			t.Status = schedule.ParseStatus(t.JobStatus.Progress.Position, b.ID).Resume(b, s.now().UTC())
+			if r := t.Status.Running; r != nil && (r.Node != t.JobStatus.Owner.Tag || t.JobStatus.Task.Paused) {
 				t.Status.Running = nil
 			}
 			if !d.Disabled { // a disabled database accepts no writes, so none are unprotected
-				hasMoved := t.Status.Node != t.Task.Owner.Tag // the new owner has not saved a status yet
-				t.Status = t.Status.Extrapolate(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
+				hasMoved := t.Status.Node != t.JobStatus.Owner.Tag // the new owner has not saved a status yet
+				t.Status = t.Status.Extrapolate(s.now(), hasMoved || t.JobStatus.State == job.Stopped || t.JobStatus.State == job.Paused)
 			}
 		}
 		status.Tasks = append(status.Tasks, t)
@@ -79,7 +79,7 @@ func (s *Service) Status(ctx context.Context, database string) (Status, error) {
 	var wg sync.WaitGroup
 	for i := range status.Tasks {
 		t := &status.Tasks[i]
-		if owner := t.Task.Owner.Tag; !t.Live && owner != "" && !t.Task.Task.Paused {
+		if owner := t.JobStatus.Owner.Tag; !t.Live && owner != "" && !t.JobStatus.Task.Paused {
 			wg.Go(func() {
 				if resp, err := s.sendRequest(ctx, owner, d, backupRequest{Ask: requestStatus, TaskID: t.ID}); err == nil && resp.Status != nil {
 					t.Status, t.Live = *resp.Status, true
@@ -119,12 +119,12 @@ func (s *Service) summarize(status *Status) {
 		if proven := t.Status.LastProven(); proven.After(status.LastProven) {
 			status.LastProven = proven
 		}
-		if t.Task.Task.Paused {
+		if t.JobStatus.Task.Paused {
 			continue
 		}
 		status.HasSchedule, isRunning = true, isRunning || t.Status.Running != nil
-		if t.Task.State == job.Stopped && !status.Record.Disabled {
-			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.Task.Owner.Why)
+		if t.JobStatus.State == job.Stopped && !status.Record.Disabled {
+			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.JobStatus.Owner.Why)
 		}
 		status.Warnings = append(status.Warnings, t.Status.Warnings(t.Name, now)...)
 	}
@@ -161,7 +161,7 @@ func (s *Service) summarize(status *Status) {
 func (s *Status) Unprotected() (shortest time.Duration, ok bool) {
 	for _, t := range s.Tasks {
 		for _, target := range t.Status.Targets {
-			if target.Continuous && !t.Task.Task.Paused && (!ok || target.UnprotectedFor < shortest) {
+			if target.Continuous && !t.JobStatus.Task.Paused && (!ok || target.UnprotectedFor < shortest) {
 				shortest, ok = target.UnprotectedFor, true
 			}
 		}

@@ -174,7 +174,7 @@ func (w *backupWatcher) warnUnproven(st *state.State, now time.Time) {
 // new task is given time to make its first backup.
 func (s *Service) isUnproven(status Status, now time.Time) bool {
 	isNew := func(t Task) bool {
-		return !t.Task.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
+		return !t.JobStatus.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
 	}
 	return slices.ContainsFunc(status.Warnings, func(w schedule.Warning) bool {
 		return w.Kind == schedule.NoSchedule ||

@@ -39,7 +39,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	if !ok {
 		return Guards{}, &state.DatabaseMissingError{Name: name}
 	}
-	if err := s.checkComplete(d); err != nil {
+	if err := s.checkReplicaIsComplete(d); err != nil {
 		return Guards{}, err
 	}
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}

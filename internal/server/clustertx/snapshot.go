@@ -121,7 +121,7 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 // checkReplicaIsComplete returns an error if this node's replica is a promotable, which is still
 // receiving the documents, or is leaving the group. Such a replica may lack documents whose guards
 // it knows, and a session would overwrite them without having read them.
-func (s *Service) checkComplete(d *state.Database) error {
+func (s *Service) checkReplicaIsComplete(d *state.Database) error {
 	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
 		return fault.Errorf(fault.Unavailable,
 			"the replica of database %q on node %s is still being filled, and cannot serve cluster-wide "+

@@ -307,7 +307,7 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 		return err
 	}
 	last, err := db.LastClusterTx(record.Topology.ClusterTransactionID)
-	if err != nil || uint64(last) < oldest || db.GroupID() != record.ID || s.cluster.HoldsTransactions(record.ID) {
+	if err != nil || uint64(last) < oldest || db.GroupID() != record.ID || s.cluster.HasTransactionHold(record.ID) {
 		return err
 	}
 	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{

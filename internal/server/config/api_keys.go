@@ -26,6 +26,6 @@ func (c Config) checkKeysOverHTTP() error {
 	if !c.Security.KeysOverHTTP || c.Secured() {
 		return nil
 	}
-	return c.unsupportedError("Security.ApiKeys.AllowHttp",
+	return c.refusedError("Security.ApiKeys.AllowHttp",
 		"only a secured server has API keys, and this one would be open to every caller: add an https address to ServerUrl")
 }

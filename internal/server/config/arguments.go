@@ -23,7 +23,7 @@ func readArguments(args []string, known *table) (list []rawSetting, path string,
 			}
 		case isIgnored:
 		case !strings.HasPrefix(name, "--") || len(name) == 2:
-			return nil, "", &ArgumentError{Arg: redactArgument(arg), Want: "settings are written --Key=Value"}
+			return nil, "", &ArgumentError{Arg: redactArgument(arg), Problem: "settings are written --Key=Value"}
 		default:
 			key := name[2:]
 			if !hasText {
@@ -44,7 +44,7 @@ func argumentValue(name, text string, hasText bool, args []string) (string, []st
 		text, args = args[0], args[1:]
 	}
 	if text == "" {
-		return "", nil, &ArgumentError{Arg: name, Want: "needs a value"}
+		return "", nil, &ArgumentError{Arg: name, Problem: "needs a value"}
 	}
 	return text, args, nil
 }
@@ -70,5 +70,5 @@ func settingValue(key string, args []string, known *table) (string, []string, er
 	if s == nil {
 		return "", args, nil
 	}
-	return "", nil, &ArgumentError{Arg: "--" + key, Want: "needs a value"}
+	return "", nil, &ArgumentError{Arg: "--" + key, Problem: "needs a value"}
 }

@@ -179,9 +179,9 @@ func (c *Config) completeCertificates() error {
 	case !c.Security.Required && !c.Secured():
 		return nil
 	case certs.Path != "" && certs.Load.Path != "":
-		return c.unsupportedError("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
+		return c.refusedError("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
 	case certs.Password != "" && certs.PasswordProgram.Path != "":
-		return c.unsupportedError("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
+		return c.refusedError("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
 	}
 	for i, text := range certs.AdminThumbprints {
 		sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
@@ -197,7 +197,7 @@ func (c *Config) completeCertificates() error {
 		certs.ACME.Names = []string{u.Hostname()}
 	}
 	if len(certs.ACME.Names) == 0 {
-		return c.unsupportedError("Setup.Mode",
+		return c.refusedError("Setup.Mode",
 			"a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
 	}
 	if _, _, err := net.SplitHostPort(certs.ACME.HTTPAddress); err != nil && certs.ACME.HTTPAddress != "" {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTable_EveryKeyHasAClass(t *testing.T) {
+func TestTable_EveryKeyHasAValidClass(t *testing.T) {
 	for _, s := range settings() {
 		switch {
 		case s.class() == 0:

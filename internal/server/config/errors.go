@@ -42,12 +42,12 @@ func (e *InvalidSettingError) Error() string {
 type ArgumentError struct {
 	Arg string
 	// Problem says what is wrong with the argument, such as "needs a value".
-	Want string
+	Problem string
 }
 
 func (e *ArgumentError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *ArgumentError) Error() string { return fmt.Sprintf("argument %q: %s", e.Arg, e.Want) }
+func (e *ArgumentError) Error() string { return fmt.Sprintf("argument %q: %s", e.Arg, e.Problem) }
 
 // FileError reports a settings file that cannot be read or parsed.
 type FileError struct {

@@ -59,7 +59,7 @@ func ParseSettings(settings map[string]string) (Config, error) {
 	}
 	c, _, err := p.finish()
 	if c.Embedded = true; err == nil && c.Secured() {
-		err = c.unsupportedError("ServerUrl",
+		err = c.refusedError("ServerUrl",
 			"an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
 	}
 	return c, err
@@ -143,7 +143,7 @@ func (p *parser) applySetting(c *Config, s *Setting) error {
 	if !isGiven || raw.text == "" {
 		raw = rawSetting{text: s.Default} // the zero origin has the source Default
 	}
-	if reason := s.unsupportedReason(c, raw); reason != "" {
+	if reason := s.refusalReason(c, raw); reason != "" {
 		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.redact(raw.text), raw.origin, reason)
 	}
 	v, want := s.parse(raw.text)
@@ -173,7 +173,7 @@ func (s *Setting) entry(raw rawSetting) Entry {
 
 // refusalReason returns the reason to refuse raw regardless of its syntax, or "" if there is none:
 // raw comes from a source that s forbids, or s.reject objects to it.
-func (s *Setting) unsupportedReason(c *Config, raw rawSetting) string {
+func (s *Setting) refusalReason(c *Config, raw rawSetting) string {
 	if s.environmentOnly && raw.text != "" && (raw.origin.Source == File || raw.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"
 	}

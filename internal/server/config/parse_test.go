@@ -25,9 +25,9 @@ func fakeReadFile(text string) func(string) ([]byte, error) {
 
 // mustParse calls config.Parse, and fails the test on an error. fileContent is the content of
 // "s.json", which is read only if args names it.
-func mustParse(t *testing.T, args, env []string, file string) (config.Config, []config.Warning) {
+func mustParse(t *testing.T, args, env []string, fileContent string) (config.Config, []config.Warning) {
 	t.Helper()
-	c, warnings, err := config.Parse(args, env, fakeReadFile(file))
+	c, warnings, err := config.Parse(args, env, fakeReadFile(fileContent))
 	if err != nil {
 		t.Fatalf("Parse(%q, %q): %v", args, env, err)
 	}

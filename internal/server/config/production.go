@@ -28,7 +28,7 @@ func (c Config) checkProduction() error {
 	origin := c.Origin("Security.Production")
 	reasonPrefix := "Security.Production is set (" + origin.String() + "), and "
 	if c.HasPlainURL() && origin.Source != EmbeddingProgram {
-		return c.unsupportedError("ServerUrl",
+		return c.refusedError("ServerUrl",
 			reasonPrefix+"an http address gives full access without authentication: start the server with --secure and https addresses only")
 	}
 	for e := range c.Entries() {
@@ -36,7 +36,7 @@ func (c Config) checkProduction() error {
 			key, pattern := strings.ToLower(e.Key), strings.ToLower(rule.key)
 			matches := key == pattern || strings.HasSuffix(pattern, ".") && strings.HasPrefix(key, pattern)
 			if matches && e.Value != "" && !strings.EqualFold(strings.TrimSpace(e.Value), "false") {
-				return c.unsupportedError(e.Key, reasonPrefix+rule.reason+": remove one of the two settings")
+				return c.refusedError(e.Key, reasonPrefix+rule.reason+": remove one of the two settings")
 			}
 		}
 	}

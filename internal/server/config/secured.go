@@ -38,13 +38,13 @@ func (c *Config) completeSecurity() error {
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
 	switch {
 	case c.Security.Required && !c.Secured():
-		return c.unsupportedError("ServerUrl", "a secured server needs an https address")
+		return c.refusedError("ServerUrl", "a secured server needs an https address")
 	case c.PublicURL != "" && strings.HasPrefix(c.PublicURL, "https:") != c.Secured():
-		return c.unsupportedError("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
+		return c.refusedError("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
 	case c.Cluster.Join != "" && !joinsSecured && (c.Secured() || c.Cluster.Token != ""):
-		return c.unsupportedError("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
+		return c.refusedError("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
 	case c.Cluster.Join == "" && c.Cluster.Token != "":
-		return c.unsupportedError("Cluster.Token", "it needs the URL of the cluster: add --join URL")
+		return c.refusedError("Cluster.Token", "it needs the URL of the cluster: add --join URL")
 	case c.Secured():
 		return c.CheckPlainHTTPAllowed()
 	}
@@ -59,13 +59,13 @@ func (c Config) CheckPlainHTTPAllowed() error {
 	if !c.HasPlainURL() || c.Embedded || c.plainHTTPNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil
 	}
-	return c.unsupportedError("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
+	return c.refusedError("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
 		"start it with --secure and https addresses only, or set Security.UnsecuredAccessAllowed=Local if you mean it")
 }
 
 // refusedError returns the error for a setting whose value is well-formed, but is refused for the
 // given reason, usually a conflict with another setting.
-func (c Config) unsupportedError(key, reason string) error {
+func (c Config) refusedError(key, reason string) error {
 	return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s",
 		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), reason)
 }

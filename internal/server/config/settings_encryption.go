@@ -69,8 +69,8 @@ func encryptionSettings() []Setting {
 // masterKeyConflict returns the reason to reject a second source of the master key. text is the
 // value of the setting that is being checked, and otherText is the value of the setting otherKey.
 // It returns "" unless both are set. With two sources, it would be ambiguous which one applies.
-func masterKeyConflict(text, otherKey, other string) string {
-	if text == "" || other == "" {
+func masterKeyConflict(text, otherKey, otherText string) string {
+	if text == "" || otherText == "" {
 		return ""
 	}
 	return otherKey + " is set too, and there is one master key; remove one of the two"

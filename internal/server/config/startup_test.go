@@ -22,7 +22,7 @@ func startupError(args string) string {
 
 // Each case gives the arguments and a part of the expected error, or "" if the server may start. In
 // the arguments, --allow is short for --Security.UnsecuredAccessAllowed.
-func TestStart_WithTLSAndProductionMode(t *testing.T) {
+func TestStart_RefusesExposedAddressesAndDevelopmentSettings(t *testing.T) {
 	check := func(args, want string) {
 		t.Helper()
 		if got := startupError(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {

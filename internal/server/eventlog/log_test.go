@@ -160,7 +160,7 @@ func TestLog_ToleratesDiskFailures(t *testing.T) {
 		l.Close()
 		wantStatus(t, l, 104+3*EventsMax, 103, false)
 		faulty.Fail(nil)
-		gate.Open <- nil
+		gate.Release <- nil
 	})
 }
 

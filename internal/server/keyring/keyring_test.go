@@ -228,7 +228,7 @@ func TestKeyring_CreatesAndLoadsDuringRotation(t *testing.T) {
 	wg.Wait()
 }
 
-func TestKeyring_HonorsCanceledContext(t *testing.T) {
+func TestLoad_ReturnsOrdinaryErrorForCanceledContext(t *testing.T) {
 	k := openKeyring(t, fileOptions(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -68,27 +68,27 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 // After a power cut at any point, the key in the master key file unwraps every database key, and
 // another rotation succeeds.
 func TestRotate_SurvivesPowerCut(t *testing.T) {
-	build := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
+	newDiskWithKeys := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
 		disk := newDisk(t, opts...)
 		keys := createAll(t, openKeyring(t, fileOptions(disk)))
 		return disk, keys, disk.OpCount()
 	}
-	_, _, setupOps := build()
+	_, _, setupOps := newDiskWithKeys()
 	step := 1
 	if testing.Short() {
 		step = 9
 	}
 	for op := setupOps; ; op += step {
-		disk, keys, _ := build(memfs.DieAtOp(op))
+		disk, keys, _ := newDiskWithKeys(memfs.DieAtOp(op))
 		err := keyring.New(fileOptions(disk)).Rotate(t.Context())
 		for _, mode := range memfs.CrashModes() {
-			after := disk.AfterCrash(mode, uint64(op))
-			k := openKeyring(t, fileOptions(after))
+			crashedDisk := disk.AfterCrash(mode, uint64(op))
+			k := openKeyring(t, fileOptions(crashedDisk))
 			wantKeys(t, k, keys)
 			if err := k.Rotate(t.Context()); err != nil {
 				t.Errorf("op %d, %v: rotate again: %v", op, mode, err)
 			}
-			wantKeys(t, openKeyring(t, fileOptions(after)), keys)
+			wantKeys(t, openKeyring(t, fileOptions(crashedDisk)), keys)
 			if t.Failed() {
 				t.Fatalf("checks failed after a power cut at operation %d, %v", op, mode)
 			}

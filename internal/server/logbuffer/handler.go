@@ -41,10 +41,10 @@ type Handler struct {
 }
 
 type sharedState struct {
-	level slog.LevelVar
-	mu    sync.Mutex // guards renderBuffer
-	line  bytes.Buffer
-	lines *ringbuffer.Log[Line]
+	level        slog.LevelVar
+	mu           sync.Mutex // guards renderBuffer
+	renderBuffer bytes.Buffer
+	lines        *ringbuffer.Log[Line]
 
 	repeats *repeatLimiter
 }
@@ -54,7 +54,7 @@ type sharedState struct {
 func New(next slog.Handler, level slog.Level) *Handler {
 	s := &sharedState{lines: ringbuffer.New[Line](linesMax), repeats: newRepeatLimiter()}
 	s.level.Set(level)
-	return &Handler{sharedState: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
+	return &Handler{sharedState: s, next: next, text: slog.NewTextHandler(&s.renderBuffer, nil)}
 }
 
 // Level returns the minimum level of the records that are forwarded.
@@ -104,9 +104,9 @@ func (h *Handler) retain(ctx context.Context, r slog.Record) {
 
 // render formats r as a line, which is valid until the next call. The caller must hold mu.
 func (h *Handler) render(ctx context.Context, r slog.Record) []byte {
-	h.line.Reset()
+	h.renderBuffer.Reset()
 	_ = h.text.Handle(ctx, r) // writing to a buffer cannot fail
-	return bytes.TrimSuffix(h.line.Bytes(), []byte("\n"))
+	return bytes.TrimSuffix(h.renderBuffer.Bytes(), []byte("\n"))
 }
 
 // WithAttrs returns a handler that adds attrs to both forwarded and retained records.

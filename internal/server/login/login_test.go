@@ -132,7 +132,7 @@ func TestLogin_CannotBeRelayedByImpostor(t *testing.T) {
 	}
 }
 
-func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
+func TestServer_ReplacesKeyPairAfterLifetimeOrLoginsMax(t *testing.T) {
 	v := loadVectors()
 	if _, err := v.newServer().Open(now.Add(keyPairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
 		t.Errorf("Open after keyPairLifetime = %v, want ErrStale", err)

@@ -91,7 +91,7 @@ func (s *Server) PublicKey(now time.Time) ([]byte, error) {
 // Request is a decrypted login request. It is not authenticated until Accept succeeds, because any
 // client can build a request for any key ID.
 type Request struct {
-	// KeyID identifies the API key that the client claims to hold.
+	// Key identifies the API key that the client claims to hold.
 	Key ID
 
 	server *Server
@@ -136,8 +136,8 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 // Accept verifies the request with publicKey, the result of Key.Public for the API key that r.KeyID
 // identifies. It reports whether the request was signed with that API key for this server, and is
 // not a replay. It records each correctly signed request, so it accepts a request only once.
-func (r *Request) Accept(public ed25519.PublicKey) bool {
-	if len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, r.signed, r.signature) {
+func (r *Request) Accept(publicKey ed25519.PublicKey) bool {
+	if len(publicKey) != ed25519.PublicKeySize || !ed25519.Verify(publicKey, r.signed, r.signature) {
 		return false
 	}
 	nonce := [16]byte(r.clientKey.Bytes())

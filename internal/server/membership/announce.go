@@ -24,7 +24,7 @@ func (s *Service) Announce(url, address string) {
 	s.node.Go(func(ctx context.Context) {
 		retry := time.NewTicker(announceRetryInterval)
 		defer retry.Stop()
-		err := s.proposeURL(ctx, url, address)
+		err := s.proposeAddresses(ctx, url, address)
 		close(firstAttemptDone)
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("failed to announce the address of this node, retrying", "url", url, "err", err)
@@ -32,7 +32,7 @@ func (s *Service) Announce(url, address string) {
 		for err != nil {
 			select {
 			case <-retry.C:
-				err = s.proposeURL(ctx, url, address)
+				err = s.proposeAddresses(ctx, url, address)
 			case <-ctx.Done():
 				return
 			}
@@ -43,7 +43,7 @@ func (s *Service) Announce(url, address string) {
 	}
 }
 
-func (s *Service) proposeURL(ctx context.Context, url, address string) error {
+func (s *Service) proposeAddresses(ctx context.Context, url, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	_, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.SetNodeURL{Tag: s.cluster.Tag(), URL: url, Address: address}})

@@ -11,7 +11,7 @@ import (
 
 // CountOtherMembers returns how many nodes besides this one are members or rehabs of a database
 // group. Any error comes from replica.Source.Await.
-func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
+func (s *Service) CountOtherMembers(ctx context.Context, name string) (int, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
 		return 0, err
@@ -31,8 +31,8 @@ func (s *Service) AwaitMembers(ctx context.Context, name string, position change
 	if err != nil {
 		return 0, err
 	}
-	switch _, localDatabaseID := rep.DB.Store().LastWriter(); position.DatabaseID {
-	case localDatabaseID:
+	switch _, localWriterID := rep.DB.Store().LastWriter(); position.DatabaseID {
+	case localWriterID:
 	case "":
 		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { position.Etag, err = rep.DB.Store().LastEtag(tx); return err })
 		position.Tag, position.DatabaseID = rep.DB.Store().LastWriter()

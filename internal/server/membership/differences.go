@@ -17,10 +17,10 @@ func (s *Service) RunComparison(ctx context.Context) {
 		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered",
 			"version", version, "allowed", allowed)
 	}
-	var differences []cluster.Difference
-	var upgrade string
+	var differences []cluster.SettingDifference
+	var upgradeText string
 	for sleep(ctx, compareInterval) {
-		differences, upgrade = s.reportDifferences(differences), s.reportUpgrade(upgrade)
+		differences, upgradeText = s.reportDifferences(differences), s.reportUpgrade(upgradeText)
 	}
 }
 
@@ -28,8 +28,8 @@ func (s *Service) RunComparison(ctx context.Context) {
 // the differences that have appeared or disappeared since previous, the result of the last call.
 // One setting can have several differences, one for each deviating node. That the setting agrees
 // again is reported only once, when all of them are gone.
-func (s *Service) reportDifferences(previous []cluster.Difference) []cluster.Difference {
-	current := s.cluster.Differences()
+func (s *Service) reportDifferences(previous []cluster.SettingDifference) []cluster.SettingDifference {
+	current := s.cluster.SettingDifferences()
 	for _, d := range current {
 		if !slices.Contains(previous, d) {
 			s.log.Warn(
@@ -40,7 +40,7 @@ func (s *Service) reportDifferences(previous []cluster.Difference) []cluster.Dif
 		}
 	}
 	for i, d := range previous {
-		sameKey := func(other cluster.Difference) bool { return other.Key == d.Key }
+		sameKey := func(other cluster.SettingDifference) bool { return other.Key == d.Key }
 		if slices.IndexFunc(previous, sameKey) == i && !slices.ContainsFunc(current, sameKey) {
 			s.log.Info("a setting is the same on all nodes again", "setting", d.Key)
 			s.events.Add(eventlog.Event{

@@ -95,7 +95,7 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 // UpdateNodeURL records that the HTTP API of the node with this tag is now at nodeURL. It returns
 // an *AddressError for an invalid URL, a *cluster.JoinError if no node responds there, a
 // *state.InvalidCommandError if a different node responds, or an error from cluster.SetAddress.
-func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
+func (s *Service) UpdateNodeURL(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")

@@ -92,11 +92,11 @@ type healthSampler struct {
 	lastSampledAt time.Time // time of the previous sample
 	// lastRequests and cpuTimes are the results of Node.Requests and Service.CPUTimes at the
 	// previous sample.
-	requests   uint64
-	cpuTimes   CPUTimes
-	databases  map[string]databaseSample // the databases that were open at the previous sample, by name
-	slowOps    uint64                    // number of slow disk operations since the current problem began
-	lastSlowOp time.Time                 // when the last slow disk operation was noticed
+	lastRequests uint64
+	cpuTimes     CPUTimes
+	databases    map[string]databaseSample // the databases that were open at the previous sample, by name
+	slowOps      uint64                    // number of slow disk operations since the current problem began
+	lastSlowOp   time.Time                 // when the last slow disk operation was noticed
 }
 
 // databaseSample is the last sample of an open database. Its etag and document count are read again
@@ -104,7 +104,7 @@ type healthSampler struct {
 type databaseSample struct {
 	// statsTx is the last committed transaction at the time that the etag and the document count
 	// were read.
-	tx storage.TxID
+	statsTx storage.TxID
 	// slowIO is the database's count of slow disk operations at the last sample.
 	slowIO uint64
 	gossip.Database
@@ -142,9 +142,9 @@ func (hs *healthSampler) sample() gossip.Record {
 	times, _ := s.CPUTimes()
 	report.Load.CPU, report.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
 	requests := s.node.Requests()
-	report.Load.RequestsPerSecond = float64(requests-hs.requests) / max(now.Sub(hs.lastSampledAt), time.Millisecond).Seconds()
+	report.Load.RequestsPerSecond = float64(requests-hs.lastRequests) / max(now.Sub(hs.lastSampledAt), time.Millisecond).Seconds()
 	report.Load.MemoryBytes, report.Load.AvailableBytes = memory.TakeReading(os.DirFS("/")).ResidentBytes, status.AvailableBytes
-	hs.lastSampledAt, hs.cpuTimes, hs.requests = now, times, requests
+	hs.lastSampledAt, hs.cpuTimes, hs.lastRequests = now, times, requests
 	return report
 }
 
@@ -195,13 +195,13 @@ func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (samp
 	if known && stats.SlowIO > sample.slowIO {
 		hs.slowOps, hs.lastSlowOp = hs.slowOps+stats.SlowIO-sample.slowIO, hs.service.now()
 	}
-	if !known || stats.Tx != sample.tx {
+	if !known || stats.Tx != sample.statsTx {
 		dbStats, err := rep.DB.Stats()
 		if err != nil {
 			return sample, err
 		}
 		sample = databaseSample{
-			tx: stats.Tx, Database: gossip.Database{
+			statsTx: stats.Tx, Database: gossip.Database{
 				Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents,
 			},
 		}

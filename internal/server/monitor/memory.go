@@ -15,10 +15,10 @@ import (
 // unused memory to the operating system. It also ends the expired snapshots that clients have
 // leased, which frees the memory that they retain.
 type memoryMonitor struct {
-	service   *Service
-	pressure  *memory.PressureMonitor
-	scavenger *memory.Scavenger
-	addresses memory.AddressMonitor
+	service      *Service
+	pressure     *memory.PressureMonitor
+	scavenger    *memory.Scavenger
+	addressSpace memory.AddressMonitor
 	// releases counts the calls of releaseMemory.
 	releases   uint64
 	lastSample time.Time // when the last ProcessSample was taken
@@ -66,11 +66,11 @@ func (m *memoryMonitor) check(now time.Time) {
 	if available, ok := m.service.machine.AvailableBytes(); ok && m.pressure.Step(available, now) {
 		m.onSeverityChange(previous, m.pressure.Status())
 	}
-	if space := memory.ReadAddressSpace(os.DirFS("/")); m.addresses.Step(space) {
+	if space := memory.ReadAddressSpace(os.DirFS("/")); m.addressSpace.Step(space) {
 		m.service.log.Warn("address space nearly used up", "used_bytes", space.UsedBytes, "limit_bytes", space.LimitBytes)
 	}
 	status := m.pressure.Status()
-	status.Releases, status.AddressWarning = m.releases, m.addresses.Warned()
+	status.Releases, status.AddressWarning = m.releases, m.addressSpace.Warned()
 	m.service.memory.Publish(status)
 	if now.Sub(m.lastSample) >= samples.Interval {
 		m.service.processSamples.Add(m.service.sampleProcess())

@@ -72,7 +72,7 @@ func (o *ClusterOverview) Node(tag string) (NodeOverview, bool) {
 // addDifferences adds a problem to each node for every setting in which it differs from most other
 // nodes. Nodes do not report this problem themselves, because an older build would not detect it.
 func (s *Service) addDifferences(o *ClusterOverview) {
-	for _, d := range s.cluster.Differences() {
+	for _, d := range s.cluster.SettingDifferences() {
 		if i := slices.IndexFunc(o.Nodes, func(n NodeOverview) bool { return n.Tag == d.Node }); i >= 0 {
 			r := &o.Nodes[i].Record
 			r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.SettingDiffers, Text: d.String() + "."})

@@ -93,7 +93,7 @@ func (w *watcher) checkReports() {
 	}
 	w.problems = problems
 	w.checkConnections(current)
-	for _, refusal := range w.service.cluster.Refusals(w.lastRefusal) {
+	for _, refusal := range w.service.cluster.RefusedConnections(w.lastRefusal) {
 		w.lastRefusal = refusal.Number
 		w.service.events.AddRepeated(eventlog.Event{
 			Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,

@@ -236,14 +236,14 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	if !fixture.presents(second, "") || fixture.presents(second, "other.test") || fixture.presents(second, "", "rookery-any/1") {
 		t.Error("want a certificate without DNS names presented for an empty server name, but not for another name or to another node")
 	}
-	public := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) {
+	serverOnly := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
 	})
-	fixture.writeServerCert(public)
+	fixture.writeServerCert(serverOnly)
 	fixture.must(fixture.Server.Security().Refresh(t.Context()))
 	fixture.wantCaller(first, errcode.Unregistered.Code)
-	fixture.wantCaller(public, errcode.Unregistered.Code)
-	if !fixture.presents(public, "") {
+	fixture.wantCaller(serverOnly, errcode.Unregistered.Code)
+	if !fixture.presents(serverOnly, "") {
 		t.Error("the certificate is not presented for its address")
 	}
 }

@@ -71,10 +71,10 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
-	clock := func(o *node.Options) {
+	withClock := func(o *node.Options) {
 		o.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 	}
-	a, err := nodetest.TryStart(t, t.TempDir(), clock)
+	a, err := nodetest.TryStart(t, t.TempDir(), withClock)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	}
 	singleUseToken, shortLivedToken := a.CreateToken(`{"MaxUses":1,"Role":"Watcher"}`), a.CreateToken(`{"ValidForSec":30}`)
 	clockOffset.Store(int64(time.Minute))
-	if err := <-wantRefused(errcode.TokenExpired, shortLivedToken, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
+	if err := <-wantRefused(errcode.TokenExpired, shortLivedToken, nil).JoinFailed(); errcode.Of(err) != errcode.TokenExpired {
 		t.Errorf("JoinFailed() received %v, want TokenExpired", err)
 	}
 	clockOffset.Store(0)
@@ -233,7 +233,7 @@ func TestRotation_ImmediateRotationLocksOutOfflineNode(t *testing.T) {
 	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
 }
 
-func TestRotation_IsDueAfterNineYears(t *testing.T) {
+func TestRotation_WarnsBeforeAuthorityExpires(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir())
 	n.Close()

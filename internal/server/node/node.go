@@ -200,7 +200,7 @@ func (n *Node) ServeErrors() <-chan error { return n.serveErrs }
 
 // JoinFailed returns a channel that receives an error if the node can never join the cluster that
 // it is configured to join. The caller should then stop the node.
-func (n *Node) Failed() <-chan error { return n.joinErr }
+func (n *Node) JoinFailed() <-chan error { return n.joinErr }
 
 // Stop shuts the node down gracefully: it lets in-flight requests finish, and then closes the data.
 // It must be called only once.

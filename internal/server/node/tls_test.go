@@ -54,11 +54,11 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	settings := n.TLS(nil)
+	tlsConfig := n.TLS(nil)
 	// The client only sends this certificate if the server lists its issuer.
-	settings.Certificates = []tls.Certificate{*reader.TLS()}
+	tlsConfig.Certificates = []tls.Certificate{*reader.TLS()}
 	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the WebSocket owns the body
-		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: settings}},
+		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: tlsConfig}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -99,7 +99,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 		})
 	}
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
-	wantRefused := func(tlsConfig *tls.Config, code string) {
+	wantRefused := func(tlsConfig *tls.Config, wantPart string) {
 		t.Helper()
 		w := dialWorker(t, info, tlsConfig, opening)
 		got, err := io.ReadAll(w)
@@ -107,7 +107,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 			t.Errorf("got %s, %v, want one message", got, err)
 		}
 		wantText(t, string(got), `{"Status":"AuthorizationFailed"`)
-		wantText(t, string(got), code)
+		wantText(t, string(got), wantPart)
 	}
 	wantRefused(nil, "/subscriptions/stream")
 	plain := httptest.NewRecorder()

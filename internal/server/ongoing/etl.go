@@ -199,7 +199,7 @@ func (s *Service) ResetETL(ctx context.Context, requestID, database, name, trans
 		return cluster.Result{}, err
 	}
 	cmd := state.ChangeTask{Name: bound.record.Name, DatabaseID: bound.record.ID, Task: bound.def.Task()}
-	if cmd.Restart, err = bound.replica.Jobs.WithPosition(status, position); err != nil {
+	if cmd.Restart, err = bound.replica.Jobs.ProgressWithPosition(status, position); err != nil {
 		return cluster.Result{}, err
 	}
 	return s.node.Propose(ctx, requestID, cmd)

@@ -23,8 +23,8 @@ const (
 	sinkPasswordProperty    = "CertificatePassword"
 )
 
-func externalHooks() kindHooks {
-	return kindHooks{Check: checkExternal, Run: runExternal, Lag: linkLag, Details: addLinkDetails, AddProperties: addExternalProperties}
+func externalReplicationHooks() kindHooks {
+	return kindHooks{Check: checkExternalReplication, Run: runExternalReplication, Lag: linkLag, Details: addLinkDetails, AddProperties: addExternalReplicationProperties}
 }
 
 func hubHooks() kindHooks {
@@ -35,7 +35,7 @@ func sinkHooks() kindHooks {
 	return kindHooks{Check: checkSink, Run: runSink, Lag: linkLag, Details: addLinkDetails, AddProperties: addSinkProperties}
 }
 
-func checkExternal(bound boundTask, _ state.OngoingTask, change *Change) error {
+func checkExternalReplication(bound boundTask, _ state.OngoingTask, change *Change) error {
 	_, err := repldef.ParseExternal(change.Definition)
 	return cmp.Or(err, bound.checkTLS())
 }

@@ -55,7 +55,7 @@ type outgoingLink struct {
 	targetHash string
 }
 
-func runExternal(ctx context.Context, bound boundTask, handle *job.Task) error {
+func runExternalReplication(ctx context.Context, bound boundTask, handle *job.Task) error {
 	def, err := repldef.ParseExternal(bound.def.Definition)
 	if err != nil {
 		return err

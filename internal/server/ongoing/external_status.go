@@ -129,7 +129,7 @@ func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 	}
 }
 
-func addExternalProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
+func addExternalReplicationProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
 	def, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
 	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())

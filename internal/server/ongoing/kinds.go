@@ -19,7 +19,7 @@ func hooksForKind(kind string) kindHooks {
 		return queueSinkHooks()
 
 	case state.ReplicationKind:
-		return externalHooks()
+		return externalReplicationHooks()
 
 	case state.HubKind:
 		return hubHooks()

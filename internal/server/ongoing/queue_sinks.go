@@ -154,7 +154,7 @@ func addQueueSinkProperties(bound boundTask, _ job.TaskStatus, properties map[st
 // nothing. If scriptName is empty, it runs the script that reads the message's queue, or else the
 // first script.
 func (s *Service) TestQueueSink(
-	ctx context.Context, database string, options queuesink.Options, script string, message consume.Message,
+	ctx context.Context, database string, options queuesink.Options, scriptName string, message consume.Message,
 ) (queuesink.DryRun, error) {
 	d, err := s.cluster.State().Find(database)
 	if err != nil {
@@ -165,8 +165,8 @@ func (s *Service) TestQueueSink(
 	}
 	scripts := options.Definition.Scripts
 	i := max(0, slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return slices.Contains(sc.Queues, message.Queue) }))
-	if script != "" {
-		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, script) }); i < 0 {
+	if scriptName != "" {
+		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, scriptName) }); i < 0 {
 			return queuesink.DryRun{}, fault.Errorf(fault.Invalid, "Script: the sink has none of that name; its first is %s", scripts[0].Name)
 		}
 	}

@@ -42,7 +42,7 @@ func Jobs(r *Replica) []job.Job {
 		jobs = append(jobs, job.Job{
 			Name:           kind.Name,
 			Placement:      job.OneNode,
-			Tasks:          func(d *state.Database) iter.Seq[job.Definition] { return r.definitions(d, kind.Name) },
+			Definitions:    func(d *state.Database) iter.Seq[job.Definition] { return r.definitions(d, kind.Name) },
 			FailureMessage: "task failed, restarting",
 		})
 	}

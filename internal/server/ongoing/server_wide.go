@@ -31,7 +31,7 @@ func RedactedServerWideReplication(r state.ServerWideReplication) json.RawMessag
 	return state.MustMarshal(properties)
 }
 
-func findReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideReplication, error) {
+func findServerWideReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideReplication, error) {
 	if r, ok := taskconfig.ServerWideReplications(st).Find(ref); ok {
 		return r, nil
 	}
@@ -49,7 +49,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 		return taskconfig.Result{}, err
 	}
 	st := s.taskConfig.SyncedState(ctx)
-	old, err := findReplication(st, taskconfig.Ref{ID: change.ID, Name: change.Name})
+	old, err := findServerWideReplication(st, taskconfig.Ref{ID: change.ID, Name: change.Name})
 	if err != nil && change.ID != 0 {
 		return taskconfig.Result{}, err
 	}
@@ -86,7 +86,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 
 // SetServerWideDisabled disables or enables a server-wide replication.
 func (s *Service) SetServerWideDisabled(ctx context.Context, requestID, name string, disable bool) (taskconfig.Result, error) {
-	r, err := findReplication(s.taskConfig.SyncedState(ctx), taskconfig.Ref{Name: name})
+	r, err := findServerWideReplication(s.taskConfig.SyncedState(ctx), taskconfig.Ref{Name: name})
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
@@ -101,7 +101,7 @@ func (s *Service) DeleteServerWide(ctx context.Context, requestID, name string) 
 	if previous, ok := st.RequestResult(requestID); ok {
 		return taskconfig.NewResult(0, previous.Index, previous.Outcomes), nil
 	}
-	r, err := findReplication(st, taskconfig.Ref{Name: name})
+	r, err := findServerWideReplication(st, taskconfig.Ref{Name: name})
 	if err != nil {
 		return taskconfig.Result{}, err
 	}

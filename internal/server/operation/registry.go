@@ -31,13 +31,13 @@ type Registry struct {
 	log     *slog.Logger
 	running sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below; never held while a Work runs
-	lastID   ID
-	reserved []reservation           // ordered by ID
-	active   map[ID]*activeOperation // running operations
-	finished []Status                // ordered by end time
-	hubs     map[string]*changes.Hub // by database, for the databases that have subscribers
-	closed   bool
+	mu          sync.Mutex // guards the fields below; never held while a Work runs
+	lastID      ID
+	reserved    []reservation           // ordered by ID
+	active      map[ID]*activeOperation // running operations
+	finished    []Status                // ordered by end time
+	subscribers map[string]*changes.Hub // by database, for the databases that have subscribers
+	closed      bool
 }
 
 // reservation is an ID that was issued for a future operation of a database.
@@ -56,7 +56,7 @@ type activeOperation struct {
 func New(o Options) *Registry {
 	return &Registry{
 		now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli())), active: map[ID]*activeOperation{},
-		hubs: map[string]*changes.Hub{},
+		subscribers: map[string]*changes.Hub{},
 	}
 }
 

@@ -8,10 +8,10 @@ import "github.com/rookerydb/rookery/internal/documents/changes"
 func (r *Registry) Join(database string, s *changes.Subscription) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hub, ok := r.hubs[database]
+	hub, ok := r.subscribers[database]
 	if !ok {
 		hub = &changes.Hub{}
-		r.hubs[database] = hub
+		r.subscribers[database] = hub
 	}
 	hub.Join(s)
 	return func() { r.leave(database, s) }
@@ -21,13 +21,13 @@ func (r *Registry) Join(database string, s *changes.Subscription) (leave func())
 func (r *Registry) leave(database string, s *changes.Subscription) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hub, ok := r.hubs[database]
+	hub, ok := r.subscribers[database]
 	if !ok {
 		return
 	}
 	hub.Leave(s)
 	if !hub.HasSubscribers() {
-		delete(r.hubs, database)
+		delete(r.subscribers, database)
 	}
 }
 
@@ -36,7 +36,7 @@ func (r *Registry) leave(database string, s *changes.Subscription) {
 // current status.
 func (r *Registry) notify(database string, id ID) {
 	r.mu.Lock()
-	hub := r.hubs[database]
+	hub := r.subscribers[database]
 	r.mu.Unlock()
 	if hub != nil {
 		hub.Publish([]changes.Change{changes.Operation{ID: int64(id)}})

@@ -67,7 +67,7 @@ func (g *generator) products() iter.Seq2[string, any] {
 func (g *generator) newProduct(categoryIndex int, noun string) product {
 	spec := categorySpecs[categoryIndex]
 	p := product{
-		Name:            pick(g, adjectives) + " " + noun,
+		Name:            pick(g, brands) + " " + noun,
 		Supplier:        documentID("suppliers", g.intBetween(1, supplierCount)),
 		Category:        documentID("categories", categoryIndex+1),
 		QuantityPerUnit: fmt.Sprintf(pick(g, spec.packs), pick(g, []int{6, 10, 12, 16, 20, 24, 36, 48})),

@@ -56,7 +56,7 @@ func (g *generator) companies() iter.Seq2[string, any] {
 	taken := map[string]bool{}
 	for range companyCount {
 		surname := g.takeSurname()
-		name := fmt.Sprintf(pick(g, companyNames), surname)
+		name := fmt.Sprintf(pick(g, companyNameFormats), surname)
 		city := pick(g, places)
 		g.customers = append(g.customers, company{
 			ExternalID: externalID(name, taken),
@@ -84,7 +84,7 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 			surname := g.takeSurname()
 			city := pick(g, places)
 			doc := supplier{
-				Name:     fmt.Sprintf(pick(g, supplierNames), surname),
+				Name:     fmt.Sprintf(pick(g, supplierNameFormats), surname),
 				Contact:  g.newContact(),
 				Address:  g.newAddress(city),
 				Phone:    g.newPhone(city),
@@ -119,7 +119,7 @@ func externalID(name string, taken map[string]bool) string {
 }
 
 func (g *generator) newContact() contact {
-	return contact{Name: pick(g, firstNames) + " " + pick(g, surnames), Title: pick(g, titles)}
+	return contact{Name: pick(g, firstNames) + " " + pick(g, surnames), Title: pick(g, contactTitles)}
 }
 
 // newAddress returns a random address in city, whose location is within 0.03 degrees of the center.

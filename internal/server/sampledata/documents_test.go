@@ -164,7 +164,7 @@ func TestDocuments_HaveTheKnownShapes(t *testing.T) {
 	}
 }
 
-func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
+func TestDocuments_CompanyNamesAndExternalIDsAreUnique(t *testing.T) {
 	names, externalIDs := map[any]string{}, map[any]string{}
 	for id, doc := range allDocuments(t) {
 		if collectionName(doc) != "Companies" {
@@ -183,7 +183,7 @@ func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
 	}
 }
 
-func TestDocuments_OrderLinesHaveDistinctProducts(t *testing.T) {
+func TestDocuments_OrdersCoverAllProductsWithoutDuplicateLines(t *testing.T) {
 	ordered := map[string]bool{}
 	for id, doc := range allDocuments(t) {
 		if collectionName(doc) != "Orders" {

@@ -76,7 +76,7 @@ var categorySpecs = []categorySpec{
 	},
 }
 
-var adjectives = []string{
+var brands = []string{
 	"Old Harbour", "Hillside", "Blue Door", "Millstone", "Grandmother's", "Lighthouse", "Red Barn", "Three Rivers", "Quiet Valley",
 	"North Wind", "Copper Kettle", "Long Meadow", "White Gate", "Early Bird", "Foxglove", "Stonebridge", "Silver Birch", "Market Day",
 }
@@ -85,17 +85,17 @@ var shipperNames = []string{"Swift & Sons", "Parcel Bridge", "Harbour Line"}
 
 var regionNames = []string{"Eastern", "Western", "Northern", "Southern"}
 
-var titles = []string{
+var contactTitles = []string{
 	"Owner", "Owner and Buyer", "Sales Agent", "Sales Associate", "Sales Manager", "Sales Representative", "Marketing Manager",
 	"Marketing Assistant", "Accounting Manager", "Order Administrator", "Purchasing Manager", "Export Administrator",
 }
 
-var companyNames = []string{
+var companyNameFormats = []string{
 	"%s Provisions", "%s & Daughters", "The %s Pantry", "%s Grocers", "Casa %s", "%s Food Hall", "%s Imports", "Bistro %s", "%s Trading",
 	"%s's Corner", "Maison %s", "%s Delicatessen", "Hotel %s", "%s Wholesale",
 }
 
-var supplierNames = []string{
+var supplierNameFormats = []string{
 	"%s Farms", "%s Brewery", "%s Dairy", "%s Bakery", "%s Fisheries", "%s Orchards", "%s Confectioners", "%s Spice Works", "%s Cellars",
 }
 

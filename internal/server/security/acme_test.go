@@ -30,9 +30,9 @@ import (
 // testCluster is three nodes that share a cluster key and a clock. Their services are not created
 // by Open: only the part that manages server certificates (openServing) is initialized.
 type testCluster struct {
-	t     *testing.T
-	nodes []*Service
-	stop  []func()
+	t        *testing.T
+	nodes    []*Service
+	stopNode []func()
 	// clockOffset is a time.Duration by which the clock of the services is ahead of real time.
 	clockOffset atomic.Int64
 }
@@ -67,8 +67,8 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 		s.nodeCert.Store(ca)
 		s.authorities.kind = "authority"
 		c.must(s.openServing(t.Context()))
-		c.nodes, c.stop = append(c.nodes, s), append(c.stop, sync.OnceFunc(func() { _, _ = member.Close(), port.Close(); ticks.Stop() }))
-		t.Cleanup(c.stop[i])
+		c.nodes, c.stopNode = append(c.nodes, s), append(c.stopNode, sync.OnceFunc(func() { _, _ = member.Close(), port.Close(); ticks.Stop() }))
+		t.Cleanup(c.stopNode[i])
 	}
 	signerChange, err := c.nodes[0].putSigner(ca, nil)
 	c.must(err)
@@ -91,7 +91,7 @@ func (c *testCluster) run(i int) (kill func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { c.nodes[i].runServing(ctx) })
-	kill = func() { c.stop[i](); cancel(); wg.Wait() }
+	kill = func() { c.stopNode[i](); cancel(); wg.Wait() }
 	c.t.Cleanup(kill)
 	return kill
 }

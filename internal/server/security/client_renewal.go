@@ -70,8 +70,8 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 
 // removeClient returns the changes that revoke a certificate. They also disable renewal for older
 // certificates with the same key, so that the revoked certificate is not accepted as their renewal.
-func (s *Service) removeClient(key string, removed row[Client]) []state.SecurityChange {
-	changes := []state.SecurityChange{s.clients.remove(key).IfEtag(removed.etag)}
+func (s *Service) removeClient(fingerprint string, removed row[Client]) []state.SecurityChange {
+	changes := []state.SecurityChange{s.clients.remove(fingerprint).IfEtag(removed.etag)}
 	for name, r := range s.clients.rows(s.state()) {
 		if c := r.value; c.IssuerCertificate != nil && c.KeyHash == removed.value.KeyHash && c.NotAfter.Before(removed.value.NotAfter) {
 			c.IssuerCertificate = nil

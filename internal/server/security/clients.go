@@ -89,7 +89,7 @@ func (s *Service) Issuers() *x509.CertPool {
 		return nil
 	}
 	st := s.state()
-	source, adminCert := st.Security(s.clients.kind), s.currentCerts().admin
+	source, adminCert := st.Security(s.clients.kind), s.currentCerts().acceptedAsClient
 	if last := s.issuers.Load(); last != nil && last.source == source && last.adminCert == adminCert {
 		return last.pool
 	}

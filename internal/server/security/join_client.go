@@ -50,7 +50,7 @@ func (s *Service) configuredToken() (join.Token, error) {
 
 // isAddedToCluster reports whether the node has been added to the cluster that issued its
 // certificate, even if that cluster has not sent its state yet.
-func (s *Service) isCatchingUp() bool {
+func (s *Service) isAddedToCluster() bool {
 	pair := s.nodeCert.Load()
 	if pair == nil || s.opts.Cluster.IsAlone() {
 		return false

@@ -39,7 +39,7 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 		return t, "", fault.Errorf(fault.Invalid,
 			"the name of a join token can have up to %d printable characters",
 			nameLengthMax)
-	case validFor < time.Second || validFor > tokenLifetimeMax:
+	case validFor < time.Second || validFor > joinTokenLifetimeMax:
 		return t, "", fault.Errorf(fault.Invalid, "a join token can be valid for a second to a year")
 	case t.MaxUses < 0 || t.MaxUses > tokenUsesMax:
 		return t, "", fault.Errorf(fault.Invalid, "a join token can be limited to 1 to %d uses", tokenUsesMax)

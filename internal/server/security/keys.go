@@ -137,8 +137,8 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 
 // find returns the key with the given ID, if the caller may manage it. If this node does not know
 // the ID, find first catches up with the cluster.
-func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
-	id, ok := login.ParseID(text)
+func (k *Keys) find(ctx context.Context, idText string) (row[keyRecord], error) {
+	id, ok := login.ParseID(idText)
 	if !ok { // do not quote idText in the error, since it may be a complete key with its secret
 		return row[keyRecord]{}, fault.Errorf(fault.Invalid,
 			"the ID of an API key has 32 hexadecimal digits: see rookery api-key list")

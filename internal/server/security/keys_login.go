@@ -17,7 +17,7 @@ import (
 
 const (
 	// bearerTokenLifetime limits how long a stolen bearer token is useful.
-	tokenLifetime = 30 * time.Minute
+	bearerTokenLifetime = 30 * time.Minute
 	// catchUpTimeout is how long the node waits to catch up with the cluster before it rejects a
 	// key.
 	catchUpTimeout = 2 * time.Second
@@ -51,8 +51,8 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	if err := s.checkOrigin(origin); err != nil {
 		return nil, caller, err
 	}
-	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(tokenLifetime), key.tokenSecret)
-	if response, err = request.Respond(token, tokenLifetime, key.proof); err != nil {
+	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(bearerTokenLifetime), key.tokenSecret)
+	if response, err = request.Respond(token, bearerTokenLifetime, key.proof); err != nil {
 		return nil, caller, errKeyRefused
 	}
 	return response, caller, nil

@@ -23,7 +23,7 @@ const (
 	// oldest is folded into signOuts.Until, which also ends all older sessions of the key.
 	signOutsMax = 64
 	// signOutAttemptsMax limits the attempts when concurrent sign-outs for the same key conflict.
-	signOutAttempts = 5
+	signOutAttemptsMax = 5
 )
 
 var errSessionEnded = errcode.SessionEnded.Errorf("the Studio session has ended")
@@ -110,7 +110,7 @@ func (s *Service) acceptSession(token login.Token, r *keyRecord) (access.Caller,
 // cookie is not an error.
 func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
 	token, _ := login.ParseToken(cookie)
-	for range signOutAttempts {
+	for range signOutAttemptsMax {
 		caller, sessionErr := s.RecheckSession(cookie)
 		if sessionErr != nil {
 			return nil

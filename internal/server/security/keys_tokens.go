@@ -44,16 +44,16 @@ func (s *Service) RecheckKey(id string) (access.Caller, error) {
 // authenticateToken verifies a token, and returns it with the record of its key. It does not check
 // whether the token has expired. For an invalid token, it returns refusalErr.
 func (s *Service) authenticateToken(
-	ctx context.Context, source, text string, use login.Use, refusal error,
+	ctx context.Context, source, text string, use login.Use, refusalErr error,
 ) (login.Token, *keyRecord, error) {
 	token, ok := login.ParseToken(text)
 	if !ok {
 		_ = s.failLogin(ctx, source, "", nil)
-		return token, nil, refusal
+		return token, nil, refusalErr
 	}
 	r, err := s.authenticateKey(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifyToken(r, token, use) })
 	if err != nil && fault.Of(err) != fault.Unavailable {
-		err = refusal // this replaces even a *throttle.BusyError, because the refusal makes clients log in again
+		err = refusalErr // this replaces even a *throttle.BusyError, because the refusal makes clients log in again
 	}
 	return token, r, err
 }

@@ -14,8 +14,8 @@ const (
 	renewCheckInterval = time.Minute
 	// JoinTokenLifetime is the default lifetime of a join token, and joinTokenLifetimeMax is the
 	// longest.
-	TokenLifetime    = time.Hour
-	tokenLifetimeMax = 365 * 24 * time.Hour
+	JoinTokenLifetime    = time.Hour
+	joinTokenLifetimeMax = 365 * 24 * time.Hour
 	// expiredTokenRetention is how long an expired join token is kept, so that it is rejected as
 	// expired rather than unknown.
 	expiredTokenRetention = 7 * 24 * time.Hour

@@ -65,28 +65,28 @@ func (r *Registry) Issue(name string, g access.Grant, notAfter time.Time) (*cert
 // Put registers a certificate with the grant g, replacing any earlier registration. If the
 // certificate's issuer is among issuers, renewals of the certificate are accepted too.
 func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant, issuers ...*x509.Certificate) error {
-	key := cert.Fingerprint(c)
-	old := r.service.clients.rows(r.service.state())[key]
+	fingerprint := cert.Fingerprint(c)
+	old := r.service.clients.rows(r.service.state())[fingerprint]
 	if err := cmp.Or(r.validate(name, g), r.checkMayManage(old.value.Grant)); err != nil {
 		return err
 	}
-	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(key, newClient(name, c, g).withIssuer(c, issuers)).IfEtag(old.etag))
+	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(fingerprint, newClient(name, c, g).withIssuer(c, issuers)).IfEtag(old.etag))
 }
 
 // Edit replaces the name and the grant of a certificate.
 func (r *Registry) Edit(ctx context.Context, thumbprint, name string, g access.Grant) error {
-	key, old, err := r.find(thumbprint)
+	fingerprint, old, err := r.find(thumbprint)
 	if err := cmp.Or(err, r.validate(name, g)); err != nil {
 		return err
 	}
 	old.value.Name, old.value.Grant = name, g
-	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(key, old.value).IfEtag(old.etag))
+	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(fingerprint, old.value).IfEtag(old.etag))
 }
 
 // Delete revokes a certificate. An unknown thumbprint is an error, so that a typo does not look
 // like a successful revocation.
 func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
-	key, old, err := r.find(thumbprint)
+	fingerprint, old, err := r.find(thumbprint)
 	if err != nil {
 		return err
 	}
@@ -94,14 +94,14 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 		return fault.Errorf(fault.Invalid,
 			"you cannot delete the certificate that you are using: create its replacement, and delete it with that one")
 	}
-	return r.service.applyChanges(ctx, r.requestID, r.service.removeClient(key, old)...)
+	return r.service.applyChanges(ctx, r.requestID, r.service.removeClient(fingerprint, old)...)
 }
 
 // find returns the certificate with the given thumbprint, if the caller may manage it.
-func (r *Registry) find(thumbprint string) (key string, found row[Client], err error) {
-	for key, record := range r.service.clients.rows(r.service.state()) {
+func (r *Registry) find(thumbprint string) (fingerprint string, found row[Client], err error) {
+	for fingerprint, record := range r.service.clients.rows(r.service.state()) {
 		if strings.EqualFold(record.value.Thumbprint, thumbprint) {
-			return key, record, r.checkMayManage(record.value.Grant)
+			return fingerprint, record, r.checkMayManage(record.value.Grant)
 		}
 	}
 	return "", found, fault.Errorf(fault.Invalid, "no certificate has the thumbprint %.64q", thumbprint)

@@ -56,12 +56,12 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 // identifies the database that they belong to, or the server; UnsealTaskSecrets can only decrypt
 // them if it is given the same string. The label says "backup task" for all kinds of tasks, and
 // cannot change, because stored secrets depend on it.
-func (s *Service) SealBackup(owner string, plain []byte) ([]byte, error) {
+func (s *Service) SealTaskSecrets(owner string, plain []byte) ([]byte, error) {
 	return s.seal("backup task of "+owner, plain)
 }
 
 // UnsealTaskSecrets decrypts the result of SealTaskSecrets.
-func (s *Service) UnsealBackup(owner string, sealed []byte) ([]byte, error) {
+func (s *Service) UnsealTaskSecrets(owner string, sealed []byte) ([]byte, error) {
 	return s.unseal("backup task of "+owner, sealed)
 }
 

@@ -94,7 +94,7 @@ func (s *Service) openNode(ctx context.Context) error {
 	err := cmp.Or(s.loadNodeCert(), s.loadSavedAuthorities(), s.checkJoin())
 	switch {
 	case err != nil:
-	case s.canSign() || s.isCatchingUp():
+	case s.canSign() || s.isAddedToCluster():
 		err = s.loadClusterKey(ctx)
 	case !s.opts.Cluster.IsAlone():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")

@@ -79,8 +79,8 @@ type servingCerts struct {
 	list []ServedCertificate // in order of preference; the first match is presented
 	// acceptedAsClient is the first certificate in list if a client may also authenticate with it,
 	// which grants the clearance ClusterNode. Otherwise it is nil.
-	admin    *x509.Certificate
-	uploaded *cert.Pair // the uploaded certificate, if it is in list
+	acceptedAsClient *x509.Certificate
+	uploaded         *cert.Pair // the uploaded certificate, if it is in list
 }
 
 // ServerCertificate selects the certificate to present to a client. Other nodes always get the node
@@ -141,9 +141,9 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 
 // checkValidityPeriod returns an error if c has expired or is not valid yet. location says where c
 // came from, for the error message.
-func checkValidityPeriod(c *x509.Certificate, now time.Time, source string) error {
+func checkValidityPeriod(c *x509.Certificate, now time.Time, location string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source,
+		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", location,
 			c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return nil

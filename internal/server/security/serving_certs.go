@@ -12,8 +12,8 @@ import (
 // servingInputs holds the inputs from which servingCerts is computed, so that changes can be
 // detected.
 type servingInputs struct {
-	configured       *cert.Pair
-	uploaded, public *state.SecurityTable
+	configured     *cert.Pair
+	uploaded, acme *state.SecurityTable
 }
 
 // startServing calls updateServingCerts for Open, and ignores errors. A joining node cannot read
@@ -40,7 +40,7 @@ func (s *Service) updateServingCerts(context.Context) error {
 		return nil
 	}
 	serverCert, serverErr := s.chooseServerCert(st, inputs.configured)
-	public, publicErr := s.publicCertificates(st)
+	acmeCerts, acmeErr := s.publicCertificates(st)
 	next := &servingCerts{}
 	if serverCert != nil {
 		source := FromSettings
@@ -49,12 +49,12 @@ func (s *Service) updateServingCerts(context.Context) error {
 		}
 		next.list = []ServedCertificate{{Source: source, Leaf: serverCert.Leaf, tls: serverCert.TLS()}}
 		if inputs.configured != nil && allowsClientAuth(serverCert.Leaf) {
-			next.admin = serverCert.Leaf
+			next.acceptedAsClient = serverCert.Leaf
 		}
 	}
-	next.list = append(next.list, public...)
+	next.list = append(next.list, acmeCerts...)
 	serving.current.Store(next)
-	err := errors.Join(serverErr, publicErr)
+	err := errors.Join(serverErr, acmeErr)
 	if serving.inputs = inputs; err != nil {
 		serving.inputs = servingInputs{}
 	}

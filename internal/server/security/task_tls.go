@@ -9,7 +9,7 @@ import (
 // as this node. That is the configured server certificate if it is also valid for client
 // authentication, and otherwise the node certificate.
 func (s *Service) OwnCertificate() *tls.Certificate {
-	if certs := s.currentCerts(); certs.admin != nil {
+	if certs := s.currentCerts(); certs.acceptedAsClient != nil {
 		return certs.list[0].tls
 	}
 	return s.nodeCert.Load().TLS()

@@ -69,12 +69,12 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 		return cert.Node{}, errcode.NotANode.Errorf("the other node has no certificate")
 	}
 	store, leaf, now := s.currentTrust(), chain[0], s.opts.Now()
-	self, isMember := cert.NodeIdentity(store.nodeCert.Leaf)
-	peer, isNode := cert.NodeIdentity(leaf)
+	self, selfIsNode := cert.NodeIdentity(store.nodeCert.Leaf)
+	peer, peerIsNode := cert.NodeIdentity(leaf)
 	switch {
-	case !isMember:
+	case !selfIsNode:
 		return peer, errNoAuthority()
-	case !isNode:
+	case !peerIsNode:
 		return peer, errcode.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
 	case peer.ClusterID != self.ClusterID:
 		return peer, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", peer.ClusterID, self.ClusterID)

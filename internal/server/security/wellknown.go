@@ -64,7 +64,7 @@ func (s *Service) loadWellKnown() error {
 // same certificate.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
 	leaf, thumbprints := chain[0], s.opts.Config.Certificates.AdminThumbprints
-	switch serverCert := s.currentCerts().admin; {
+	switch serverCert := s.currentCerts().acceptedAsClient; {
 	case serverCert != nil && serverCert.Equal(leaf):
 		return access.ClusterNode
 	case len(thumbprints) > 0 &&

@@ -214,7 +214,7 @@ func (e *editAttempt) encodeProgress(p job.Progress, from string) ([]byte, error
 		return nil, asInvalidError(err)
 	}
 	task := state.Task{TaskName: state.TaskName{Kind: state.SubscriptionKind}}
-	progress, err := e.replica.Jobs.WithPosition(job.TaskStatus{Task: task, Progress: p}, position)
+	progress, err := e.replica.Jobs.ProgressWithPosition(job.TaskStatus{Task: task, Progress: p}, position)
 	return progress, asInvalidError(err)
 }
 

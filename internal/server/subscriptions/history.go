@@ -32,7 +32,7 @@ type history struct {
 // Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
 // database's last etag at the time now.
 func (rep *Replica) Sample(now time.Time, lastEtag int64) {
-	view, err := rep.viewSubscriptions(rep.service)
+	view, err := rep.localView(rep.service)
 	if err != nil {
 		return // The database was deleted.
 	}

@@ -65,7 +65,7 @@ func Job(r *Replica) job.Job {
 	return job.Job{
 		Name:           state.SubscriptionKind,
 		Placement:      job.OneNode,
-		Tasks:          r.definitions,
+		Definitions:    r.definitions,
 		Seek:           func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
 		FailureMessage: "subscription failed, restarting",
 	}

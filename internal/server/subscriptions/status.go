@@ -140,7 +140,7 @@ func (s *Service) ServeWorkers(conn *transport.Conn) {
 		if rep == nil || len(req.Names) > state.SubscriptionsMax {
 			return nil, false
 		}
-		v, err := rep.viewSubscriptions(s)
+		v, err := rep.localView(s)
 		if err != nil {
 			return nil, false
 		}

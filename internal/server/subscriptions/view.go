@@ -11,8 +11,8 @@ import (
 
 // Hub returns the hub to which the workers of a database connect. The caller does not close it.
 // Errors are those of replica.Source.Await.
-func (s *Service) Hub(ctx context.Context, name string) (*subscription.Hub, error) {
-	rep, err := s.replicas.Await(ctx, name)
+func (s *Service) Hub(ctx context.Context, dbName string) (*subscription.Hub, error) {
+	rep, err := s.replicas.Await(ctx, dbName)
 	if err != nil {
 		return nil, err
 	}
@@ -55,13 +55,13 @@ func (s *Service) viewSubscriptions(ctx context.Context, database string) (subsc
 	if err != nil {
 		return subscriptionView{}, err
 	}
-	return rep.viewSubscriptions(s)
+	return rep.localView(s)
 }
 
 // localView returns a view of the subscriptions of rep in this node's current cluster state,
 // without catching up with the leader. It fails if the database has been deleted, even if another
 // one now has its name.
-func (rep *Replica) viewSubscriptions(s *Service) (subscriptionView, error) {
+func (rep *Replica) localView(s *Service) (subscriptionView, error) {
 	st := s.cluster.State()
 	d, ok := st.Database(rep.Record.Name)
 	if !ok || d.ID != rep.Record.ID {

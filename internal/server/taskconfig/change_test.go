@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
+func TestServerWide_SelectsByNameOnlyWithoutID(t *testing.T) {
 	tasks := taskconfig.ServerWideBackups(&state.State{ServerWideBackups: []state.ServerWideBackup{
 		{Backup: state.Backup{ID: 1, Name: "Daily"}},
 		{Backup: state.Backup{ID: 2, Name: "Weekly"}},

@@ -15,7 +15,7 @@ import (
 // setting Backup.LocalRootPath is set. CheckTargets checks that the folder is below that path.
 func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets objstore.Settings, byOperator bool) error {
 	for _, p := range privileges {
-		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
+		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDirBelowRoot(targets.Local.FolderPath)) {
 			return fault.Errorf(fault.Forbidden,
 				"%s needs the clearance Operator: the administrator of a database may not %s",
 				p.Property, p.Action)
@@ -27,7 +27,7 @@ func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets obj
 // isInDataDirBelowRoot reports whether folder is in the data directory, and the data directory is
 // itself below Backup.LocalRootPath. If the data directory is elsewhere, it needs no special
 // protection, because CheckTargets rejects all folders outside the root path.
-func (s *Service) isInDataDir(folder string) bool {
+func (s *Service) isInDataDirBelowRoot(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(s.config.Backup.LocalRoot, folder)
 	}

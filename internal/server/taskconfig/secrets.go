@@ -37,7 +37,7 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	defer clear(plain)
 	switch {
 	case s.security != nil:
-		sealed, err := s.security.SealBackup(secretsOwner(d), plain)
+		sealed, err := s.security.SealTaskSecrets(secretsOwner(d), plain)
 		return append([]byte{sealedWithClusterKey}, sealed...), err
 	case d == nil || !d.Encrypted:
 		return append([]byte{storedAsPlaintext}, plain...), nil
@@ -77,7 +77,7 @@ func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[str
 	case format == storedAsPlaintext:
 		plain = append(plain, sealed...)
 	case format == sealedWithClusterKey && s.security != nil:
-		plain, err = s.security.UnsealBackup(secretsOwner(d), sealed)
+		plain, err = s.security.UnsealTaskSecrets(secretsOwner(d), sealed)
 	case format == sealedWithDatabaseKey && d != nil:
 		plain, err = s.openWithDatabaseKey(d, sealed)
 	default:

@@ -188,13 +188,13 @@ func runCase(t *testing.T, name string, run func(*fakeNode)) {
 // The map gives, for each protocol version, how many of includeMessages the server sends. The
 // second batch is larger than the write buffer, and its empty includes are omitted.
 func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
-	extras := []string{
+	includeMessages := []string{
 		`{"Type":"Includes","Includes":{"a/1":null}}`,
 		`{"Type":"CounterIncludes","CounterIncludes":{"u/1":[null]},"IncludedCounterNames":{"u/1":["likes"]}}`,
 		`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":{"u/1":{}}}`,
 	}
 	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
-	for version, extraCount := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
+	for version, includeCount := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
 		runCase(t, fmt.Sprint(version), func(fake *fakeNode) {
 			c := fake.open(version)
 			c.wantMessages(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
@@ -209,7 +209,7 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 				IncludedCounterNames: []byte(`{"u/1":["likes"]}`), TimeSeriesIncludes: []byte(`{"u/1":{}}`),
 			}
 			c.wantMessages(`{"Type":"Data","Data":{"N":1}}`, `{"Type":"Data","Data":{},"Exception":"\"boom\""}`)
-			c.wantMessages(extras[:extraCount]...)
+			c.wantMessages(includeMessages[:includeCount]...)
 			c.wantMessages(`{"Type":"EndOfBatch"}`)
 			fake.batches <- &subscription.Batch{ID: "2", Items: []subscription.Item{{Data: []byte(large)}}, Includes: []byte(`{}`)}
 			c.ack()

@@ -113,8 +113,8 @@ func (c *checker) walkRuns(leaf node) {
 			c.reportErr(err)
 			continue
 		}
-		c.markReached(ref.no, page.RunPages(ref.bytes))
-		c.found.OverflowPages += uint64(page.RunPages(ref.bytes))
+		c.markReached(ref.no, page.RunLenForValue(ref.bytes))
+		c.found.OverflowPages += uint64(page.RunLenForValue(ref.bytes))
 	}
 }
 

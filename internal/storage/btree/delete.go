@@ -37,7 +37,7 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	if n.hasOneEntry() {
 		return t.unlink(level)
 	}
-	n, err := t.copyValidated(no)
+	n, err := t.copyNodeUnchecked(no)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (s *siblings) mergedBytes() int {
 
 // merge appends all entries of pair.right to pair.left, and frees pair.right.
 func (t *Tree) merge(pair siblings, level int) error {
-	left, err := t.copyValidated(pair.leftNo)
+	left, err := t.copyNodeUnchecked(pair.leftNo)
 	if err != nil {
 		return err
 	}
@@ -238,18 +238,18 @@ func (t *Tree) borrow(pair siblings) (err error) {
 	if !ok || !firstOK {
 		return newCorruptError(pair.rightNo, entryReason)
 	}
-	sep := append(t.separators[t.sepIndex][:0], separator(last.key, first.key)...)
+	sep := append(t.keyBuffers[t.bufferIndex][:0], separator(last.key, first.key)...)
 	if pair.parent.freeBytes()+len(pair.sep) < len(sep) || leftCount == pair.left.slotCount() {
 		return nil
 	}
 	if err := t.moveBetween(pair, leftCount); err != nil {
 		return err
 	}
-	parent, err := t.copyValidated(page.Number(pair.parent))
+	parent, err := t.copyNodeUnchecked(page.Number(pair.parent))
 	if err != nil {
 		return err
 	}
-	child := t.children[t.sepIndex][:]
+	child := t.childBuffers[t.bufferIndex][:]
 	binary.LittleEndian.PutUint64(child, uint64(pair.rightNo))
 	if !parent.remove(pair.rightIndex) {
 		return newCorruptError(page.Number(parent), entryReason)
@@ -269,11 +269,11 @@ func (r *siblingEntries) entry(j int) (entry, bool) {
 
 // moveBetween moves entries between two sibling leaves until the left one has leftCount entries.
 func (t *Tree) moveBetween(pair siblings, leftCount int) error {
-	left, err := t.copyValidated(pair.leftNo)
+	left, err := t.copyNodeUnchecked(pair.leftNo)
 	if err != nil {
 		return err
 	}
-	right, err := t.copyValidated(pair.rightNo)
+	right, err := t.copyNodeUnchecked(pair.rightNo)
 	if err != nil {
 		return err
 	}

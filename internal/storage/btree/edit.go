@@ -20,7 +20,7 @@ func (n node) insert(i int, e entry) {
 // leaf it uses a nearby gap if there is one; otherwise it extends the slot array.
 func (n node) makeSlot(i int) int {
 	if !n.isBranch() && i < n.slotCount() {
-		if slot, ok := n.openSlot(i); ok {
+		if slot, ok := n.makeSlotFromGap(i); ok {
 			return slot
 		}
 	}

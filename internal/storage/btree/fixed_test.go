@@ -17,8 +17,8 @@ import (
 
 // fixedValue returns a value of the given size that is derived from key. Another version gives
 // another value for the same key.
-func fixedValue(key uint64, round, size int) string {
-	value := binary.BigEndian.AppendUint64(nil, key*31+uint64(round))
+func fixedValue(key uint64, version, size int) string {
+	value := binary.BigEndian.AppendUint64(nil, key*31+uint64(version))
 	return string(bytes.Repeat(value, size/8+1)[:size])
 }
 
@@ -113,8 +113,8 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 		pages, model := newMemPages(), map[uint64]string{}
 		empty := btree.FixedState{ValueBytes: uint8(size)}
 		tree := btree.NewFixed(pages, empty)
-		put := func(key uint64, round int) {
-			value := fixedValue(key, round, size)
+		put := func(key uint64, version int) {
+			value := fixedValue(key, version, size)
 			if err := tree.Put(key, []byte(value)); err != nil {
 				rt.Fatalf("Put(%d): %v", key, err)
 			}
@@ -245,9 +245,9 @@ func TestFixedPut_AppendTouchesFewBytes(t *testing.T) {
 	if changed > 8+16+2 {
 		t.Errorf("%d bytes changed, want at most 26: the key, the value and the header field Lower", changed)
 	}
-	copies := pages.copies
+	copies := pages.copyCount
 	pages.commit(t)
-	if err := tree.Put(1000, bytes.Repeat([]byte{1}, 16)); err != nil || pages.copies != copies {
+	if err := tree.Put(1000, bytes.Repeat([]byte{1}, 16)); err != nil || pages.copyCount != copies {
 		t.Errorf("putting the same value copied a page (%v)", err)
 	}
 }

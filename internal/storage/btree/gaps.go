@@ -57,7 +57,7 @@ func (n node) hasOneEntry() bool { return n.off(0) == n.off(n.slotCount()-1) }
 // makeSlotFromGap creates a slot for a new entry before slot i of a leaf, by shifting slots toward
 // the nearest gap, and returns the new slot's index. If there is no gap within gapDistanceMax
 // slots, it changes nothing and returns false.
-func (n node) openSlot(i int) (slot int, ok bool) {
+func (n node) makeSlotFromGap(i int) (slot int, ok bool) {
 	count := n.slotCount()
 	if n.isGap(i) { // slot i is a gap of the preceding entry, so the new entry can take that entry's last slot
 		return n.nextEntrySlot(i) - 1, true

@@ -102,7 +102,7 @@ func TestPut_RandomKeysChangeFewBytes(t *testing.T) {
 	for range puts {
 		pages.commit(t)
 		put(1)
-		for no := range pages.copied {
+		for no := range pages.writable {
 			total += changedBytes(before[no], pages.runs[no])
 			before[no] = bytes.Clone(pages.runs[no])
 		}

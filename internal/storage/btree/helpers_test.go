@@ -14,8 +14,8 @@ import (
 // pages.
 type memPages struct {
 	// the allocated pages and overflow runs, by the number of their first page
-	runs   map[page.No][]byte
-	copied map[page.No]bool // pages that this transaction has allocated or copied
+	runs     map[page.No][]byte
+	writable map[page.No]bool // pages that this transaction has allocated or copied
 	// checksums holds the hash of each page at the last commit.
 	checksums map[page.No]uint64
 	free      map[int][]page.No // freed runs by length, for reuse
@@ -23,7 +23,7 @@ type memPages struct {
 	next          page.No
 	failCountdown int // countdown to the page operation that fails; zero means never
 	// the number of pages that Copy has duplicated
-	copies int
+	copyCount int
 }
 
 var (
@@ -34,7 +34,7 @@ var (
 
 func newMemPages() *memPages {
 	return &memPages{
-		runs: map[page.No][]byte{}, copied: map[page.No]bool{}, checksums: map[page.No]uint64{}, free: map[int][]page.No{},
+		runs: map[page.No][]byte{}, writable: map[page.No]bool{}, checksums: map[page.No]uint64{}, free: map[int][]page.No{},
 		next: 3,
 	}
 }
@@ -67,7 +67,7 @@ func (m *memPages) Alloc(pages int) (page.No, []byte, error) {
 	}
 	run := make([]byte, pages*page.SizeBytes)
 	page.SetTx(run, 77)
-	m.runs[no], m.copied[no] = run, true
+	m.runs[no], m.writable[no] = run, true
 	return no, run, nil
 }
 
@@ -79,11 +79,11 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 	if !ok {
 		return nil, errNoSuchPage
 	}
-	if m.copied[no] {
+	if m.writable[no] {
 		return run, nil
 	}
-	m.copied[no] = true
-	m.copies++
+	m.writable[no] = true
+	m.copyCount++
 	m.runs[no] = bytes.Clone(run)
 	poison(run)
 	return m.runs[no], nil
@@ -99,7 +99,7 @@ func (m *memPages) Free(no page.No) error {
 	}
 	poison(run)
 	delete(m.runs, no)
-	delete(m.copied, no)
+	delete(m.writable, no)
 	delete(m.checksums, no)
 	m.free[len(run)/page.SizeBytes] = append(m.free[len(run)/page.SizeBytes], no)
 	return nil
@@ -119,7 +119,7 @@ func (m *memPages) commit(t testing.TB) {
 	t.Helper()
 	for no, run := range m.runs {
 		sum := maphash.Bytes(sumSeed, run)
-		if old, ok := m.checksums[no]; ok && !m.copied[no] && old != sum {
+		if old, ok := m.checksums[no]; ok && !m.writable[no] && old != sum {
 			t.Fatalf("page %d was written to without Copy", no)
 		}
 		m.checksums[no] = sum
@@ -127,7 +127,7 @@ func (m *memPages) commit(t testing.TB) {
 			t.Fatalf("page %d: the tree overwrote the transaction ID", no)
 		}
 	}
-	clear(m.copied)
+	clear(m.writable)
 }
 
 // fatalHelper is implemented by both *testing.T and *rapid.T.

@@ -57,7 +57,7 @@ func BenchmarkLookups(b *testing.B) {
 
 func benchLookups(b *testing.B, idCount int) {
 	b.Helper()
-	const idsPerPage = 25
+	const idsPerQuery = 25
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
 	var key []byte
 	for i := range idCount {
@@ -66,7 +66,7 @@ func benchLookups(b *testing.B, idCount int) {
 			b.Fatal(err)
 		}
 	}
-	random, ids := rand.New(rand.NewPCG(1, 2)), make([][]byte, idsPerPage<<14)
+	random, ids := rand.New(rand.NewPCG(1, 2)), make([][]byte, idsPerQuery<<14)
 	for i := range ids {
 		ids[i] = fmt.Appendf(nil, "orders/%d-a", random.IntN(idCount))
 	}
@@ -88,8 +88,8 @@ func benchLookups(b *testing.B, idCount int) {
 		}},
 	} {
 		b.Run(step.name, func(b *testing.B) {
-			for start := 0; b.Loop(); start = (start + idsPerPage) % len(ids) {
-				if !step.find(ids[start : start+idsPerPage]) {
+			for start := 0; b.Loop(); start = (start + idsPerQuery) % len(ids) {
+				if !step.find(ids[start : start+idsPerQuery]) {
 					b.Fatal("an ID is missing")
 				}
 			}

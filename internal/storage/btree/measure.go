@@ -11,26 +11,26 @@ import (
 // It may return a *CorruptError or an error from reading a page.
 func Measure(v View) (usedBytes uint64, err error) {
 	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
-	err = m.walk(v.state, func(no page.No, height int) error { return m.measureNode(v, no, height) })
-	return m.used, err
+	err = m.measureFromRoot(v.state, func(no page.No, height int) error { return m.measureNode(v, no, height) })
+	return m.usedBytes, err
 }
 
 // MeasureFixed is Measure for fixed-size trees.
 func MeasureFixed(v FixedView) (usedBytes uint64, err error) {
 	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
-	err = m.walk(v.state.State, func(no page.No, height int) error { return m.measureFixedNode(v, no, height) })
-	return m.used, err
+	err = m.measureFromRoot(v.state.State, func(no page.No, height int) error { return m.measureFixedNode(v, no, height) })
+	return m.usedBytes, err
 }
 
 // measurer holds the state of one run of Measure.
 type measurer struct {
-	used      uint64
+	usedBytes uint64
 	pagesLeft uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
 }
 
 // measureFromRoot validates the depth in s, and calls measureRoot for the root page. It does
 // nothing for an empty tree.
-func (m *measurer) walk(s State, measureRoot func(no page.No, height int) error) error {
+func (m *measurer) measureFromRoot(s State, measureRoot func(no page.No, height int) error) error {
 	switch {
 	case s.Root == 0:
 		return nil
@@ -46,7 +46,7 @@ func (m *measurer) addPage(no page.No, bytes int) error {
 		return newCorruptError(no, "the tree has more pages than its state says")
 	}
 	m.pagesLeft--
-	m.used += page.HeaderBytes + uint64(bytes)
+	m.usedBytes += page.HeaderBytes + uint64(bytes)
 	return nil
 }
 
@@ -68,7 +68,7 @@ func (m *measurer) measureNode(v View, no page.No, height int) error {
 		}
 		if height == 0 {
 			if e.overflow {
-				m.used += page.HeaderBytes + uint64(decodeRef(e.value).bytes)
+				m.usedBytes += page.HeaderBytes + uint64(decodeRef(e.value).bytes)
 			}
 			continue
 		}

@@ -34,7 +34,7 @@ func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 
 // allocRun writes value to a new overflow run.
 func (t *Tree) allocRun(value []byte) (overflowRef, error) {
-	pages := page.RunPages(len(value))
+	pages := page.RunLenForValue(len(value))
 	no, run, err := t.pages.Alloc(pages)
 	if err != nil {
 		return overflowRef{}, err
@@ -70,6 +70,6 @@ func (t *Tree) freeRun(e entry) error {
 	if _, err := loadRun(t.pages, r); err != nil { // never free pages through a corrupt reference
 		return err
 	}
-	t.state.OverflowPages -= uint64(page.RunPages(r.bytes))
+	t.state.OverflowPages -= uint64(page.RunLenForValue(r.bytes))
 	return t.pages.Free(r.no)
 }

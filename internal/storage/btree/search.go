@@ -21,7 +21,7 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 	if n.slotCount()-from <= smallSearchMax {
 		return n.bisect(from, n.slotCount(), key)
 	}
-	lo, hi := n.narrow(from, n.slotCount(), 0, keyHead(key))
+	lo, hi := n.narrowByHeads(from, n.slotCount(), 0, keyHead(key))
 	for skip := 0; hi-lo > 1; {
 		common, order, ok := n.commonPrefix(lo, hi, key)
 		switch {
@@ -35,7 +35,7 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 			return n.bisect(lo, hi, key)
 		}
 		skip = common
-		lo, hi = n.narrow(lo, hi, skip, keyHead(key[min(skip, len(key)):]))
+		lo, hi = n.narrowByHeads(lo, hi, skip, keyHead(key[min(skip, len(key)):]))
 	}
 	return n.bisect(lo, hi, key)
 }
@@ -54,13 +54,13 @@ const slotsPerCacheLine = 64 / slotBytes
 // page and covers 2 to 16 cache lines of slots, it first probes one slot per cache line. It then
 // probes evenly spaced entries until at most four remain, and finally probes all of those. It
 // returns early if all heads of a round equal wantHead.
-func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
+func (n node) narrowByHeads(lo, hi, skip int, wantHead uint64) (int, int) {
 	p := (*[page.SizeBytes]byte)(n)
 	var heads [16]uint64
 	if lines := hi / slotsPerCacheLine; lo <= 1 && lines >= 2 && lines <= len(heads) {
 		// Probe the last slot of each cache line. These positions are fixed, so the CPU can load
 		// them before it knows the slot count.
-		below, above := compareHeads(p, probes{-1, slotsPerCacheLine, 0, skip}, heads[:lines], want)
+		below, above := compareHeads(p, probes{-1, slotsPerCacheLine, 0, skip}, heads[:lines], wantHead)
 		if below+above == 0 {
 			return lo, hi // all probed heads equal wantHead, so the keys share a prefix
 		}
@@ -75,7 +75,7 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 			shift = 3
 		}
 		parts := 1 << shift
-		below, above := compareHeads(p, probes{lo, count, shift, skip}, heads[:parts-1], want)
+		below, above := compareHeads(p, probes{lo, count, shift, skip}, heads[:parts-1], wantHead)
 		if below+above == 0 {
 			return lo, hi // all probed heads equal wantHead, so the keys share a prefix
 		}
@@ -86,7 +86,7 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 			lo += below*count>>shift + 1
 		}
 	}
-	below, above := compareHeads(p, probes{lo - 1, 1, 0, skip}, heads[:hi-lo], want)
+	below, above := compareHeads(p, probes{lo - 1, 1, 0, skip}, heads[:hi-lo], wantHead)
 	return lo + below, hi - above
 }
 
@@ -96,7 +96,7 @@ type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) entries that probe selects, and counts how
 // many are below and above wantHead.
-func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, want uint64) (below, above int) {
+func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, wantHead uint64) (below, above int) {
 	if probe.skip == 0 {
 		for k := range heads {
 			heads[k] = headAt(p, probe.base+(k+1)*probe.step>>probe.shift)
@@ -107,8 +107,8 @@ func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, want ui
 		}
 	}
 	for _, h := range heads {
-		below += boolToInt(h < want)
-		above += boolToInt(h > want)
+		below += boolToInt(h < wantHead)
+		above += boolToInt(h > wantHead)
 	}
 	return below, above
 }

@@ -11,9 +11,9 @@ import (
 // many such searches. A single such search is slower than node.bisect, where speculation loads the
 // next entry early; see BenchmarkLookups.
 type branchlessSearch struct {
-	data *[page.SizeBytes]byte
-	want uint64 // the head of the search key, taken skip bytes into it
-	skip int    // length of the prefix shared by all keys of the page
+	data     *[page.SizeBytes]byte
+	wantHead uint64 // the head of the search key, taken skip bytes into it
+	skip     int    // length of the prefix shared by all keys of the page
 	// All entries before lo have heads smaller than wantHead. The first entry whose head is not
 	// smaller is between lo and lo+remaining, inclusive.
 	//
@@ -36,7 +36,7 @@ func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
 	case order < 0:
 		s.lo = count
 	case order == 0 && ok:
-		s.skip, s.want, s.remaining = skip, keyHead(key[skip:]), count-from
+		s.skip, s.wantHead, s.remaining = skip, keyHead(key[skip:]), count-from
 	}
 	return ok
 }
@@ -47,9 +47,9 @@ func (s *branchlessSearch) middle() int { return s.lo + s.remaining>>1 }
 // step halves the remaining range, given the head of the middle entry. It does nothing if one entry
 // remains. To avoid a branch, it turns the result of the comparison into a mask of all zeros or all
 // ones.
-func (s *branchlessSearch) step(middle uint64) {
+func (s *branchlessSearch) step(middleHead uint64) {
 	half := s.remaining >> 1
-	s.lo += half & -boolToInt(middle < s.want)
+	s.lo += half & -boolToInt(middleHead < s.wantHead)
 	s.remaining -= half
 }
 
@@ -60,7 +60,7 @@ func (s *branchlessSearch) finish(key []byte) (i int, found, ok bool) {
 	if s.remaining == 0 {
 		return n.bisect(lo, n.slotCount(), key)
 	}
-	if lo += boolToInt(headAfter(s.data, lo, s.skip) < s.want); lo == n.slotCount() {
+	if lo += boolToInt(headAfter(s.data, lo, s.skip) < s.wantHead); lo == n.slotCount() {
 		return lo, false, true
 	}
 	entryKey, ok := n.keyAt(n.off(lo))

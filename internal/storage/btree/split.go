@@ -34,7 +34,7 @@ func (t *Tree) split(n node, level, i int, e entry) (parent entry, err error) {
 // middle. Such a leaf was not being filled in key order, so its halves are likely to receive more
 // inserts between their entries.
 func (t *Tree) addGapsToBoth(no page.No, right node) error {
-	left, err := t.copyValidated(no)
+	left, err := t.copyNodeUnchecked(no)
 	if err != nil {
 		return err
 	}
@@ -181,15 +181,15 @@ func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
 // parentEntry returns the parent's entry for the new page right: the separator key at index
 // leftCount, and the page number.
 func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
-	t.sepIndex = 1 - t.sepIndex
+	t.bufferIndex = 1 - t.bufferIndex
 	last, _ := s.entry(leftCount - 1) // splitPoint and splitOff have already validated these two entries
 	first, _ := s.entry(leftCount)
 	key := first.key
 	if !s.node.isBranch() {
 		key = separator(last.key, first.key)
 	}
-	key = append(t.separators[t.sepIndex][:0], key...)
-	child := t.children[t.sepIndex][:]
+	key = append(t.keyBuffers[t.bufferIndex][:0], key...)
+	child := t.childBuffers[t.bufferIndex][:]
 	binary.LittleEndian.PutUint64(child, uint64(right))
 	return entry{key: key, value: child}
 }
@@ -205,7 +205,7 @@ func (t *Tree) keepLeft(s splitter, leftCount int, no page.No) error {
 	if keptCount == s.node.slotCount() {
 		return nil
 	}
-	n, err := t.copyValidated(no)
+	n, err := t.copyNodeUnchecked(no)
 	if err != nil {
 		return err
 	}

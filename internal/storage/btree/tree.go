@@ -27,9 +27,9 @@ type Tree struct {
 	// passes up to the parent. The two buffers of each pair are used alternately, selected by
 	// bufferIndex, because one level's separator is still needed while the next level's is built.
 	// Outside of splits, borrow and replacementEntry use the selected buffers as scratch space.
-	separators [2][KeyBytesMax]byte
-	children   [2][childBytes]byte
-	sepIndex   int
+	keyBuffers   [2][KeyBytesMax]byte
+	childBuffers [2][childBytes]byte
+	bufferIndex  int
 
 	scratch []byte // one page for defragment, allocated on first use
 }
@@ -262,10 +262,10 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 // replacementEntry returns the entry that replaces old with the new value. It overwrites or frees
 // old's overflow run. The returned key is a copy, so changes to the page do not affect it.
 func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
-	key := append(t.separators[t.sepIndex][:0], old.key...)
+	key := append(t.keyBuffers[t.bufferIndex][:0], old.key...)
 	if old.overflow && len(value) > inlineBytesMax {
 		r := decodeRef(old.value)
-		if page.RunPages(r.bytes) == page.RunPages(len(value)) {
+		if page.RunLenForValue(r.bytes) == page.RunLenForValue(len(value)) {
 			r, err := t.rewriteRun(r, value)
 			return refEntry(key, r), err
 		}
@@ -312,7 +312,7 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 	if n.isBranch() || n.entryCount() == n.slotCount() {
 		return n, i, nil
 	}
-	n, err := t.copyValidated(page.Number(n))
+	n, err := t.copyNodeUnchecked(page.Number(n))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -323,7 +323,7 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 // copyAndInsert copies page no and inserts e at index i. The page must have enough free space,
 // though it may be fragmented.
 func (t *Tree) copyAndInsert(no page.No, i int, e entry) error {
-	n, err := t.copyValidated(no)
+	n, err := t.copyNodeUnchecked(no)
 	if err != nil {
 		return err
 	}
@@ -394,7 +394,7 @@ func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 
 // copyNodeUnchecked is like copyNode, but does not validate the header. The caller must already
 // have loaded the page, which validates it.
-func (t *Tree) copyValidated(no page.No) (node, error) {
+func (t *Tree) copyNodeUnchecked(no page.No) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {
 		return nil, err

@@ -299,9 +299,9 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 			t.Errorf("%s: %d pages and %d bytes changed, want at most %d and %d", name, gotPages, gotBytes, pagesMax, bytesMax)
 		}
 	}
-	copies := pages.copies
+	copies := pages.copyCount
 	wantAtMost("the same value", 0, 0, func() { mustPut(t, tree, "key/000100", "value of one length") })
-	if pages.copies != copies {
+	if pages.copyCount != copies {
 		t.Error("putting the same value copied a page")
 	}
 	wantAtMost("a value of the same length", 1, 19, func() { mustPut(t, tree, "key/000100", "VALUE OF ONE LENGTH") })
@@ -311,7 +311,7 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 	wantAtMost("a key in the middle", 1, 600, func() { mustPut(t, tree, "key/009991", "value of one length") })
 }
 
-func TestPut_GrowsOnlyEntryOfFragmentedPage(t *testing.T) {
+func TestPut_ResizesSoleEntryOfFragmentedPage(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	model := map[string]string{}
@@ -381,7 +381,7 @@ func TestErrors_IncludeDetails(t *testing.T) {
 
 // When a value is replaced, the tree must use exactly the overflow pages that the new value needs.
 // A value of 2032 bytes is the longest that needs none.
-func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
+func TestPut_FitsOverflowRunToNewValue(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	mustPut(t, tree, "k", strings.Repeat("a", 20_000))

@@ -231,7 +231,7 @@ func TestService_BoundsCachedEncodersAndDecoders(t *testing.T) {
 			all[key] = orders.Next()
 			w.put(t, fmt.Sprintf("name%d", i), key, all[key])
 		}
-		if got := w.session.Encoders(); got > compression.EncodersMax {
+		if got := w.session.EncoderCount(); got > compression.EncodersMax {
 			t.Errorf("the session holds %d encoders, want at most %d", got, compression.EncodersMax)
 		}
 	})

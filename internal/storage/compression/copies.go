@@ -66,8 +66,8 @@ func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 // dictionary that such a transaction has dropped is still in the committed registry. The files
 // therefore contain every dictionary that values need, whichever transaction is the last to survive
 // a crash.
-func (s *Service) writeCopies(added *zdict.Dictionary) error {
-	c, err := s.collectCopies(added)
+func (s *Service) writeCopies(newDictionary *zdict.Dictionary) error {
+	c, err := s.collectCopies(newDictionary)
 	if err != nil {
 		return err
 	}
@@ -85,15 +85,15 @@ func (s *Service) writeCopies(added *zdict.Dictionary) error {
 
 // collectCopies gathers the dictionaries that the files must contain. It merges them with an empty
 // zdict.Copies to sort them and remove duplicates, since a candidate may already be committed.
-func (s *Service) collectCopies(added *zdict.Dictionary) (zdict.Copies, error) {
+func (s *Service) collectCopies(newDictionary *zdict.Dictionary) (zdict.Copies, error) {
 	s.mu.Lock()
 	c := zdict.Copies{Next: s.nextID}
 	for _, pending := range s.candidates {
 		c.Dictionaries = append(c.Dictionaries, pending.dictionary)
 	}
 	s.mu.Unlock()
-	if added != nil {
-		c.Dictionaries = append(c.Dictionaries, *added)
+	if newDictionary != nil {
+		c.Dictionaries = append(c.Dictionaries, *newDictionary)
 	}
 	err := s.opts.Env.View(func(tx *storage.ReadTx) error {
 		for d, err := range registeredDictionaries(tx) {

@@ -16,10 +16,10 @@ import (
 
 // history is a workload that was run on a disk that records its operations.
 type history struct {
-	disk   *memfs.FS
-	states []map[string][]byte // states[n] is the contents after n commits
-	began  []int               // for each commit, the number of disk operations before it began
-	acked  []int               // for each commit, the number of disk operations by the time it returned
+	disk             *memfs.FS
+	states           []map[string][]byte // states[n] is the contents after n commits
+	opsAtCommitStart []int               // for each commit, the number of disk operations before it began
+	opsAtCommitEnd   []int               // for each commit, the number of disk operations by the time it returned
 }
 
 // recordHistory writes orders under a few keys, with trainings, rollbacks and dropped dictionaries
@@ -46,9 +46,9 @@ func recordHistory(t *testing.T) *history {
 		if _, err := w.session.DropUnused(); err != nil {
 			t.Fatal(err)
 		}
-		h.began = append(h.began, h.disk.OpCount())
+		h.opsAtCommitStart = append(h.opsAtCommitStart, h.disk.OpCount())
 		w.commit(t)
-		h.acked = append(h.acked, h.disk.OpCount())
+		h.opsAtCommitEnd = append(h.opsAtCommitEnd, h.disk.OpCount())
 		h.states = append(h.states, state)
 		if _, err := s.svc.Train(); err != nil {
 			t.Fatal(err)
@@ -73,11 +73,11 @@ func recordHistory(t *testing.T) *history {
 // after a power cut at operation op. All commits that had returned must survive, and a commit in
 // progress may.
 func (h *history) recoverableRange(op int) (from, to int) {
-	for from < len(h.acked) && h.acked[from] <= op {
+	for from < len(h.opsAtCommitEnd) && h.opsAtCommitEnd[from] <= op {
 		from++
 	}
 	to = from
-	if to < len(h.began) && h.began[to] <= op {
+	if to < len(h.opsAtCommitStart) && h.opsAtCommitStart[to] <= op {
 		to++
 	}
 	return from, to
@@ -88,12 +88,12 @@ func (h *history) recoverableRange(op int) (from, to int) {
 func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	h := recordHistory(t)
-	images := 2000
+	crashes := 2000
 	if testing.Short() {
-		images = 250
+		crashes = 250
 	}
-	for i := range images {
-		op := h.disk.OpCount() * i / images
+	for i := range crashes {
+		op := h.disk.OpCount() * i / crashes
 		mode := memfs.CrashModes()[i%4]
 		from, to := h.recoverableRange(op)
 		crashed := h.disk.CrashAt(op, mode, uint64(i))
@@ -102,16 +102,16 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 			t.Fatalf("crash %d, operation %d, %v: %d commits had returned, and recovery found the state after %d", i, op, mode, from, from+found)
 		}
 	}
-	t.Logf("%d crashes over %d operations", images, h.disk.OpCount())
+	t.Logf("%d crashes over %d operations", crashes, h.disk.OpCount())
 }
 
 // recoverAndMatchState recovers a disk, checks that it holds one of states, and returns the index
 // of that state.
-func recoverAndMatchState(t *testing.T, image string, disk *memfs.FS, states []map[string][]byte) int {
+func recoverAndMatchState(t *testing.T, crashName string, disk *memfs.FS, states []map[string][]byte) int {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
 	if err != nil {
-		t.Fatalf("%s: %v", image, err)
+		t.Fatalf("%s: %v", crashName, err)
 	}
 	checkCopiesBeforeRepair(t, disk, env)
 	if err := env.Close(); err != nil {

@@ -25,7 +25,7 @@ type cachedDecoder struct {
 	// the copies
 	registeredTx storage.TxID
 	// set by each lookup, and cleared by evict
-	used atomic.Bool
+	recentlyUsed atomic.Bool
 }
 
 // init initializes the cache with the decoder for values without a dictionary, which is never
@@ -37,8 +37,8 @@ func (c *decoderCache) init(plain *zdict.Decoder) {
 // get returns the decoder for id, or nil if it is not cached.
 func (c *decoderCache) get(id uint32) *cachedDecoder {
 	cached := (*c.current.Load())[id]
-	if cached != nil && !cached.used.Load() { // load first, to avoid contended writes to the cache line
-		cached.used.Store(true)
+	if cached != nil && !cached.recentlyUsed.Load() { // load first, to avoid contended writes to the cache line
+		cached.recentlyUsed.Store(true)
 	}
 	return cached
 }
@@ -51,7 +51,7 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	if next[id] != nil {
 		return
 	}
-	d.used.Store(true)
+	d.recentlyUsed.Store(true)
 	for len(next) > decodersCachedMax {
 		evict(next)
 	}
@@ -64,7 +64,7 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 // the caller must call it again.
 func evict(decoders map[uint32]*cachedDecoder) {
 	for id, d := range decoders {
-		if id != 0 && !d.used.Swap(false) {
+		if id != 0 && !d.recentlyUsed.Swap(false) {
 			delete(decoders, id)
 			return
 		}

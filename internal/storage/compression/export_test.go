@@ -24,7 +24,7 @@ func (s *Service) CachedCoders() (decoders, encoders int) {
 }
 
 // EncoderCount returns how many encoders the session holds.
-func (s *Session) Encoders() int { return len(s.encoders) }
+func (s *Session) EncoderCount() int { return len(s.encoders) }
 
 // Dictionaries returns all readable dictionaries in ID order: from the registry in tx, supplemented
 // by the copies in case the registry is corrupt. The error describes what was corrupt or missing,

@@ -24,32 +24,32 @@ func newSeededRand() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 // must then not be used, existing values must be unaffected, and a later training must succeed.
 func TestTrain_RetriesAfterDiskError(t *testing.T) {
 	errDisk := errors.New("injected disk error")
-	failed := 0
+	injectedFailures := 0
 	for i := 0; ; i++ {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 		s := openStore(t, disk, compression.Options{TrainAfterValues: 64})
 		orders := compressiontest.NewOrders(1)
 		all := s.putMany(t, "Orders", "old", orders, 70)
-		remaining := i
+		opsBeforeFailure := i
 		disk.Fail(func(op errorfs.Op) error {
 			if !strings.Contains(op.Name, "dictionaries.") && !op.HasKind(errorfs.SyncDir) {
 				return nil
 			}
-			if remaining--; remaining == -1 {
+			if opsBeforeFailure--; opsBeforeFailure == -1 {
 				return errDisk
 			}
 			return nil
 		})
 		n, err := s.svc.Train()
 		disk.Fail(nil)
-		if err == nil && n == 1 && remaining >= 0 {
+		if err == nil && n == 1 && opsBeforeFailure >= 0 {
 			s.close(t)
 			break // Training performs fewer than i+1 operations, so each of them has failed once.
 		}
 		if !errors.Is(err, errDisk) || n != 0 {
 			t.Fatalf("operation %d failed: Train = %d, %v, want 0 and the injected error", i, n, err)
 		}
-		failed++
+		injectedFailures++
 		maps.Copy(all, s.putMany(t, "Orders", "more", orders, 30))
 		if s.dictionaryID(t, "morea0") != 0 {
 			t.Fatalf("operation %d failed: the dictionary is used though no copy of it is durable", i)
@@ -67,8 +67,8 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		s.check(t)
 		s.close(t)
 	}
-	if failed < 6 {
-		t.Errorf("%d operations were made to fail, want at least the 6 that write the two files", failed)
+	if injectedFailures < 6 {
+		t.Errorf("%d operations were made to fail, want at least the 6 that write the two files", injectedFailures)
 	}
 }
 

@@ -63,11 +63,11 @@ func appendNameKey(dst []byte, name string) []byte {
 	return append(append(dst, nameKey), name...)
 }
 
-func appendState(dst []byte, next uint32) []byte {
-	return binary.BigEndian.AppendUint32(append(dst, stateVersion), next)
+func appendState(dst []byte, nextID uint32) []byte {
+	return binary.BigEndian.AppendUint32(append(dst, stateVersion), nextID)
 }
 
-func decodeState(b []byte) (next uint32, err error) {
+func decodeState(b []byte) (nextID uint32, err error) {
 	if len(b) > 0 && b[0] > stateVersion {
 		return 0, &zdict.NewerFormatError{What: "registry of dictionaries", Found: uint32(b[0]), Readable: stateVersion}
 	}

@@ -28,10 +28,10 @@ const (
 
 	// averageWindowValues is the window of the moving average of the compression ratio, as a number
 	// of values.
-	averageValues = 256
+	averageWindowValues = 256
 	// monitorValuesMin is the number of values that a dictionary must compress before its ratio is
 	// evaluated.
-	monitorValuesMin = 2 * averageValues
+	monitorValuesMin = 2 * averageWindowValues
 	// acceptPercentMax is the threshold for accepting a new dictionary: it must compress the
 	// held-out samples to at most this percentage of the size that the current dictionary achieves.
 	// With so few samples a smaller gain may be noise, and each dictionary costs 32 KiB in the
@@ -40,6 +40,6 @@ const (
 	// After a training that produces no dictionary, a name does not collect samples until
 	// backoffFactor times Options.TrainAfterValues more values have been written. The wait doubles
 	// with each further training that brings no gain, at most backoffDoublingsMax times.
-	backoffFactor = 4
-	failuresMax   = 10
+	backoffFactor       = 4
+	backoffDoublingsMax = 10
 )

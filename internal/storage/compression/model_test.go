@@ -21,7 +21,7 @@ import (
 // be readable, the reference counts and copies must be correct, and old snapshots must not change.
 func TestService_MatchesMap(t *testing.T) {
 	tiertest.Medium(t)
-	var coverage struct{ trained, registered, rolledBack, dropped, old int }
+	var coverage struct{ trained, registered, rolledBack, dropped, snapshotChecks int }
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		defer m.finish(t)
@@ -75,7 +75,7 @@ func TestService_MatchesMap(t *testing.T) {
 				m.store.check(t)
 				for _, s := range m.snapshots {
 					m.store.wantValuesInTx(t, s.tx, s.values)
-					coverage.old++
+					coverage.snapshotChecks++
 				}
 			},
 		})

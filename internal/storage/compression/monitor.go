@@ -5,7 +5,7 @@ import "math"
 // A monitor tracks how well the dictionary of one name compresses, and holds the samples for
 // training the next dictionary.
 type monitor struct {
-	current       uint32  // the dictionary being monitored, normally the name's current one; 0 for none
+	dictionaryID  uint32  // the dictionary being monitored, normally the name's current one; 0 for none
 	expectedRatio float64 // the ratio that the dictionary should maintain: measured at training, or the best since
 	values        uint64  // number of values compressed with the dictionary
 	// avgRawBytes and avgStoredBytes are moving averages of the value size before and after
@@ -18,19 +18,19 @@ type monitor struct {
 	samples       reservoir
 	lastSampledAt uint64 // Service.committedValues when samples last arrived
 
-	training bool   // a dictionary is being trained on the samples
-	backoff  uint64 // number of values that must still be written before sampling may start again
-	failures int    // trainings without gain since the dictionary last changed, up to backoffDoublingsMax
+	training         bool   // a dictionary is being trained on the samples
+	backoffValues    uint64 // number of values that must still be written before sampling may start again
+	backoffDoublings int    // trainings without gain since the dictionary last changed, up to backoffDoublingsMax
 }
 
 // setDictionary starts monitoring dictionary id, and discards the averages, samples and backoff of
 // the previous dictionary. It does nothing if id is already being monitored.
-func (m *monitor) setDictionary(current uint32, expected float64) {
-	if m.current == current {
+func (m *monitor) setDictionary(id uint32, expectedRatio float64) {
+	if m.dictionaryID == id {
 		return
 	}
 	m.samples.wipe()
-	*m = monitor{current: current, expectedRatio: expected, training: m.training}
+	*m = monitor{dictionaryID: id, expectedRatio: expectedRatio, training: m.training}
 }
 
 // observe adds one session's values to the exponential moving averages, as if each of them had the
@@ -39,14 +39,14 @@ func (m *monitor) observe(state *nameState) {
 	if state.values == 0 {
 		return
 	}
-	weight := math.Pow(1-1.0/averageValues, float64(state.values))
+	oldWeight := math.Pow(1-1.0/averageWindowValues, float64(state.values))
 	if m.values == 0 {
-		weight = 0
+		oldWeight = 0
 	}
-	m.avgRawBytes = m.avgRawBytes*weight + float64(state.rawBytes)/float64(state.values)*(1-weight)
-	m.avgStoredBytes = m.avgStoredBytes*weight + float64(state.storedBytes)/float64(state.values)*(1-weight)
+	m.avgRawBytes = m.avgRawBytes*oldWeight + float64(state.rawBytes)/float64(state.values)*(1-oldWeight)
+	m.avgStoredBytes = m.avgStoredBytes*oldWeight + float64(state.storedBytes)/float64(state.values)*(1-oldWeight)
 	m.values += uint64(state.values)
-	m.backoff -= min(m.backoff, uint64(state.values))
+	m.backoffValues -= min(m.backoffValues, uint64(state.values))
 	if m.values >= monitorValuesMin {
 		// Training may underestimate the ratio, because it samples only a part of each long value.
 		// Expect the best ratio seen so far instead.
@@ -66,10 +66,10 @@ func (m *monitor) ratio() float64 {
 // fallen below the fraction retrainBelow of the expected one. It reports false during a training or
 // a backoff.
 func (m *monitor) wantsSamples(retrainBelow float64) bool {
-	if m.training || m.backoff > 0 {
+	if m.training || m.backoffValues > 0 {
 		return false
 	}
-	return m.current == 0 || m.values >= monitorValuesMin && m.ratio() < m.expectedRatio*retrainBelow
+	return m.dictionaryID == 0 || m.values >= monitorValuesMin && m.ratio() < m.expectedRatio*retrainBelow
 }
 
 // isDue reports whether there are enough samples to train on.
@@ -80,8 +80,8 @@ func (m *monitor) isDue(trainAfter int) bool {
 // recordNoGain backs off after a training that brought no gain. The ratio that is being achieved is
 // evidently the best available, so it becomes the expected one.
 func (m *monitor) recordNoGain(trainAfter int) {
-	m.backoff = uint64(trainAfter) * backoffFactor << m.failures
-	m.failures = min(m.failures+1, failuresMax)
+	m.backoffValues = uint64(trainAfter) * backoffFactor << m.backoffDoublings
+	m.backoffDoublings = min(m.backoffDoublings+1, backoffDoublingsMax)
 	if m.values > 0 {
 		m.expectedRatio = m.ratio()
 	}
@@ -89,7 +89,7 @@ func (m *monitor) recordNoGain(trainAfter int) {
 
 // postpone backs off after a training that could not be completed, which implies nothing about the
 // data.
-func (m *monitor) postpone(trainAfter int) { m.backoff = uint64(trainAfter) * backoffFactor }
+func (m *monitor) postpone(trainAfter int) { m.backoffValues = uint64(trainAfter) * backoffFactor }
 
 func (m *monitor) stopCollecting() {
 	m.samples.wipe()

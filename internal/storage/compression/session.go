@@ -26,12 +26,12 @@ type Session struct {
 
 // nameState is a session's state for one name.
 type nameState struct {
-	name        string
-	current     uint32  // dictionary for new values, or 0 for none
-	ratio       float64 // the ratio expected of that dictionary
-	values      int     // number of values that record has counted in this session
-	rawBytes    int     // their total size before compression
-	storedBytes int     // their total size after compression
+	name          string
+	current       uint32  // dictionary for new values, or 0 for none
+	expectedRatio float64 // the ratio expected of that dictionary
+	values        int     // number of values that record has counted in this session
+	rawBytes      int     // their total size before compression
+	storedBytes   int     // their total size after compression
 	// whether the session keeps samples of the values
 	collecting bool
 	samples    reservoir
@@ -142,11 +142,11 @@ func (s *Session) nameState(name string) (*nameState, error) {
 		}
 		current = c.dictionary.ID
 	}
-	ratio, err := s.service.expectedRatio(s.tx, name, current)
+	expectedRatio, err := s.service.expectedRatio(s.tx, name, current)
 	if err != nil {
 		return nil, err
 	}
-	state := &nameState{name: name, current: current, ratio: ratio, collecting: s.service.wantsSamples(name, current)}
+	state := &nameState{name: name, current: current, expectedRatio: expectedRatio, collecting: s.service.tryStartCollecting(name, current)}
 	s.names, s.byName[name] = append(s.names, state), state
 	return state, nil
 }
@@ -189,13 +189,13 @@ func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 // record adds value, whose stored form has the length storedBytes, to the statistics and the
 // samples. It ignores a value that is too short to be compressed, or too long to be compressed with
 // a dictionary.
-func (s *nameState) record(value []byte, stored int, rng rand.Source) {
+func (s *nameState) record(value []byte, storedBytes int, rng rand.Source) {
 	if len(value) < zdict.CompressBytesMin || len(value) > zdict.DictionaryValueBytesMax {
 		return
 	}
 	s.values++
 	s.rawBytes += len(value)
-	s.storedBytes += stored
+	s.storedBytes += storedBytes
 	if s.collecting {
 		s.samples.offer(value, rng)
 	}

@@ -29,7 +29,7 @@ func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (flo
 	s.mu.Lock()
 	m := s.monitors[name]
 	s.mu.Unlock()
-	if m != nil && m.current == current {
+	if m != nil && m.dictionaryID == current {
 		return m.expectedRatio, nil
 	}
 	d, _, err := loadDictionary(tx, current)
@@ -39,11 +39,11 @@ func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (flo
 // tryStartCollecting starts collecting samples for name if it needs a new dictionary and
 // collectorsMax permits. It reports whether name is collecting, in which case the calling session
 // should gather samples. current is the ID of the dictionary that the session uses for name.
-func (s *Service) wantsSamples(name string, current uint32) bool {
+func (s *Service) tryStartCollecting(name string, current uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m := s.monitorLocked(name)
-	if m == nil || m.current != current {
+	if m == nil || m.dictionaryID != current {
 		return false // the monitor switches dictionaries only after a commit
 	}
 	s.startCollectingLocked(m)
@@ -110,7 +110,7 @@ func (s *Service) mergeSession(session *Session) {
 		if m == nil {
 			continue
 		}
-		m.setDictionary(state.current, state.ratio)
+		m.setDictionary(state.current, state.expectedRatio)
 		m.observe(state)
 		s.startCollectingLocked(m)
 		if m.collecting && state.samples.seen > 0 {

@@ -277,18 +277,18 @@ func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 // retrain writes orders until a new dictionary is trained, and then 20 orders that use it, under
 // keys that start with "after". It records every order that it writes in the map expected. The
 // caller must first change orders.Era, so that the current dictionary no longer fits.
-func (s *testStore) retrain(t tester, orders *compressiontest.Orders, all map[string][]byte) {
+func (s *testStore) retrain(t tester, orders *compressiontest.Orders, expected map[string][]byte) {
 	t.Helper()
 	trained := 0
 	for n := 0; trained == 0; n++ {
 		if n == 40 {
 			t.Fatal("no new dictionary for data that the old one does not fit")
 		}
-		maps.Copy(all, s.putMany(t, "Orders", "drift"+string(rune('a'+n)), orders, 64))
+		maps.Copy(expected, s.putMany(t, "Orders", "drift"+string(rune('a'+n)), orders, 64))
 		var err error
 		if trained, err = s.svc.Train(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	maps.Copy(all, s.putMany(t, "Orders", "after", orders, 20))
+	maps.Copy(expected, s.putMany(t, "Orders", "after", orders, 20))
 }

@@ -42,7 +42,7 @@ func (s *Service) Stats() Stats {
 	}
 	for name, m := range s.monitors {
 		stats.Names = append(stats.Names, NameStats{
-			Name: name, Dictionary: m.current, Ratio: m.ratio(), ExpectedRatio: m.expectedRatio, Values: m.values, Collecting: m.collecting,
+			Name: name, Dictionary: m.dictionaryID, Ratio: m.ratio(), ExpectedRatio: m.expectedRatio, Values: m.values, Collecting: m.collecting,
 		})
 	}
 	slices.SortFunc(stats.Names, func(a, b NameStats) int { return cmp.Compare(a.Name, b.Name) })

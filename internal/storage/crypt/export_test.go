@@ -57,7 +57,7 @@ func NewAEAD(a Algorithm, key [KeyBytes]byte) cipher.AEAD {
 
 // NewLimitedNonces returns a generator that is exhausted after limit flushes.
 func NewLimitedNonces(limit uint32, random io.Reader) *Nonces {
-	return &Nonces{random: random, limit: limit}
+	return &Nonces{random: random, countMax: limit}
 }
 
 // AssociatedBytes is the length of the authenticated but unencrypted part of a page header.

@@ -23,7 +23,7 @@ const NameTagBytes = 16
 // is any other data, and is sealed with a random nonce. nameTagKey computes the tag of a name,
 // nameCipherKey encrypts the name, and valueKey seals values.
 type ExternalKeys struct {
-	nameTagKey, nameTextKey, valueKey [KeyBytes]byte
+	nameTagKey, nameCipherKey, valueKey [KeyBytes]byte
 }
 
 // NewExternalKeys derives the keys from a database's key and ID. The caller must call Wipe when it
@@ -34,7 +34,7 @@ func NewExternalKeys(databaseKey *[KeyBytes]byte, databaseID string) *ExternalKe
 	hkdfExtract(&extracted, []byte(databaseID), databaseKey[:])
 	k := new(ExternalKeys)
 	hkdfExpand(&k.nameTagKey, &extracted, nameTagInfo)
-	hkdfExpand(&k.nameTextKey, &extracted, nameTextInfo)
+	hkdfExpand(&k.nameCipherKey, &extracted, nameTextInfo)
 	hkdfExpand(&k.valueKey, &extracted, valueInfo)
 	return k
 }
@@ -42,7 +42,7 @@ func NewExternalKeys(databaseKey *[KeyBytes]byte, databaseID string) *ExternalKe
 // Wipe erases the keys. They must not be used afterwards.
 func (k *ExternalKeys) Wipe() {
 	wipe(k.nameTagKey[:])
-	wipe(k.nameTextKey[:])
+	wipe(k.nameCipherKey[:])
 	wipe(k.valueKey[:])
 }
 
@@ -78,7 +78,7 @@ func (k *ExternalKeys) computeTag(name []byte) [NameTagBytes]byte {
 // appendXORKeyStream appends text XORed with the key stream for tag, which both encrypts and
 // decrypts. It discards the AEAD's own tag, because the name's tag already authenticates the text.
 func (k *ExternalKeys) appendXORKeyStream(dst, text []byte, tag *[NameTagBytes]byte) []byte {
-	aead, erase := newXChaCha(&k.nameTextKey, tag[:])
+	aead, erase := newXChaCha(&k.nameCipherKey, tag[:])
 	defer erase()
 	n := len(dst) + len(text)
 	return aead.Seal(dst, make([]byte, NonceBytes), text, nil)[:n]

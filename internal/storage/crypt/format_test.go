@@ -124,7 +124,7 @@ func TestFormat_MatchesGoldenDigests(t *testing.T) {
 		k.SealRecord(record, &tag, testNonce(9), 55, []byte("header"))
 		mac := k.HeaderMAC(sequentialBytes(4096, 5))
 		got := []string{
-			digest(sealedRun(k, 7, 1)), digest(sealedRun(k, 1<<40, 3)), digest(append(record, tag[:]...)), hex.EncodeToString(mac[:]),
+			shortDigest(sealedRun(k, 7, 1)), shortDigest(sealedRun(k, 1<<40, 3)), shortDigest(append(record, tag[:]...)), hex.EncodeToString(mac[:]),
 		}
 		if diff := cmp.Diff([]string{wantPage, wantRun, wantRecord, wantHeader}, got); diff != "" {
 			t.Errorf("%v (-want +got):\n%s", k.Algorithm(), diff)
@@ -137,7 +137,7 @@ func TestFormat_MatchesGoldenDigests(t *testing.T) {
 }
 
 // shortDigest returns the first half of the SHA-256 of b, in hexadecimal.
-func digest(b []byte) string {
+func shortDigest(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:16])
 }

@@ -24,7 +24,7 @@ import (
 type Nonces struct {
 	random io.Reader
 	// the highest value that count may reach; flushesMax except in tests
-	limit uint32
+	countMax uint32
 
 	mu    sync.Mutex // guards count
 	count uint32
@@ -32,7 +32,7 @@ type Nonces struct {
 
 // NewNonces returns a generator that reads from random, which must be cryptographically secure:
 // crypto/rand.Reader in a running server.
-func NewNonces(random io.Reader) *Nonces { return &Nonces{random: random, limit: flushesMax} }
+func NewNonces(random io.Reader) *Nonces { return &Nonces{random: random, countMax: flushesMax} }
 
 // Next returns the nonce for the next flush. It returns a *NonceExhaustedError if the counter is
 // exhausted, or an error from the random source.
@@ -54,7 +54,7 @@ func (n *Nonces) Next() (nonce [NonceBytes]byte, err error) {
 func (n *Nonces) nextCount() (uint32, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.count == n.limit {
+	if n.count == n.countMax {
 		return 0, &NonceExhaustedError{Flushes: n.count}
 	}
 	n.count++

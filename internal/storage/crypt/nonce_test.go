@@ -75,10 +75,10 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	// hashes of page and nonce; 10 million 64-bit hashes collide by accident once in 370,000 runs
 	seals := make([]uint64, 0, writes)
 	nextPage, backupPage := uint64(1), uint64(1)
-	nonces, opened := crypt.NewNonces(entropy), 1
+	nonces, openCount := crypt.NewNonces(entropy), 1
 	for len(seals) < writes {
-		if opened < opens && rng.IntN(writes/opens) < 4 {
-			nonces, opened = crypt.NewNonces(entropy), opened+1
+		if openCount < opens && rng.IntN(writes/opens) < 4 {
+			nonces, openCount = crypt.NewNonces(entropy), openCount+1
 			switch rng.IntN(10) {
 			case 0: // restore a backup
 				nextPage = backupPage
@@ -101,8 +101,8 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		}
 		nextPage -= uint64(rng.IntN(8))
 	}
-	if opened < opens*9/10 {
-		t.Errorf("simulated only %d of %d opens, want at least nine tenths", opened, opens)
+	if openCount < opens*9/10 {
+		t.Errorf("simulated only %d of %d opens, want at least nine tenths", openCount, opens)
 	}
 	slices.Sort(seals)
 	if distinct := len(slices.Compact(seals)); distinct != writes {

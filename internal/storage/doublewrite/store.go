@@ -75,10 +75,10 @@ type Store struct {
 
 // imageFile is the state of one image file.
 type imageFile struct {
-	file vfs.File // nil if the file does not exist yet
-	off  int64    // offset of the next batch
-	prev uint64   // hash of the previous batch
-	upTo uint64   // the file is free once the data file is synced up to this transaction
+	file        vfs.File // nil if the file does not exist yet
+	off         int64    // offset of the next batch
+	prevHash    uint64   // hash of the previous batch
+	freeAfterTx uint64   // the file is free once the data file is synced up to this transaction
 }
 
 // Open opens the existing image files and indexes their images for recovery.
@@ -114,26 +114,26 @@ func (s *Store) FinishRecovery() {
 	s.recovered = nil
 	for i := range s.files {
 		s.files[i].reset()
-		s.files[i].upTo = 0
+		s.files[i].freeAfterTx = 0
 	}
 }
 
 // reset rewinds the file, so that the next batch is written at its start.
-func (f *imageFile) reset() { f.off, f.prev = 0, 0 }
+func (f *imageFile) reset() { f.off, f.prevHash = 0, 0 }
 
 // Begin chooses the file for a flush that writes the state of transaction flushTx. syncedTx is the
 // last transaction that is durable in the data file.
-func (s *Store) Begin(synced, upTo uint64) {
+func (s *Store) Begin(syncedTx, flushTx uint64) {
 	other := 1 - s.current
 	switch {
-	case s.files[s.current].upTo <= synced:
+	case s.files[s.current].freeAfterTx <= syncedTx:
 		s.files[s.current].reset()
-	case s.files[other].upTo <= synced:
+	case s.files[other].freeAfterTx <= syncedTx:
 		s.current = other
 		s.files[other].reset()
 	}
-	s.tx = upTo
-	s.files[s.current].upTo = max(s.files[s.current].upTo, upTo)
+	s.tx = flushTx
+	s.files[s.current].freeAfterTx = max(s.files[s.current].freeAfterTx, flushTx)
 }
 
 // CanRewind reports whether the current file holds only images written since recovery. These are
@@ -141,7 +141,7 @@ func (s *Store) Begin(synced, upTo uint64) {
 // extend it.
 func (s *Store) CanRewind() bool {
 	f := &s.files[s.current]
-	return f.off > 0 && f.upTo != keepForRecovery
+	return f.off > 0 && f.freeAfterTx != keepForRecovery
 }
 
 // Rewind discards the images in the current file. The caller must have synced the data file.
@@ -149,19 +149,19 @@ func (s *Store) Rewind() { s.files[s.current].reset() }
 
 // TryReserveSpace tries to extend the current file to the size of the largest batch, and reports
 // whether it succeeded.
-func (s *Store) HasSpace() bool {
+func (s *Store) TryReserveSpace() bool {
 	f := s.files[s.current].file
 	return f != nil && f.Allocate(0, BatchBytesMax+page.SizeBytes) == nil
 }
 
 // Write durably appends a batch to the current file. sealedPages is a buffer of encrypted pages,
 // and each element of entries locates one image in that buffer.
-func (s *Store) Write(entries []Image, sealed []byte) error {
+func (s *Store) Write(entries []Image, sealedPages []byte) error {
 	f := &s.files[s.current]
 	if err := s.create(f); err != nil {
 		return err
 	}
-	s.batch = s.appendBatch(s.batch[:0], f.prev, entries, sealed)
+	s.batch = s.appendBatch(s.batch[:0], f.prevHash, entries, sealedPages)
 	if err := f.file.Allocate(f.off, int64(len(s.batch))); err != nil {
 		return fmt.Errorf("extend %s: %w", FileNames[s.current], err)
 	}
@@ -172,7 +172,7 @@ func (s *Store) Write(entries []Image, sealed []byte) error {
 		return fmt.Errorf("sync %s: %w", FileNames[s.current], vfs.Permanent(err))
 	}
 	f.off += int64(len(s.batch))
-	f.prev = binary.LittleEndian.Uint64(s.batch[hashOff:])
+	f.prevHash = binary.LittleEndian.Uint64(s.batch[hashOff:])
 	if cap(s.batch) > 2*BatchBytesMax {
 		s.batch = nil
 	}
@@ -208,7 +208,7 @@ func (s *Store) create(f *imageFile) error {
 }
 
 // appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
-func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealed []byte) []byte {
+func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealedPages []byte) []byte {
 	dataOffset := dataOff(len(entries))
 	base := len(dst)
 	dst = append(dst, make([]byte, dataOffset)...)
@@ -224,7 +224,7 @@ func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealed []b
 		binary.LittleEndian.PutUint32(entry[8:], uint32(image.Pages))
 	}
 	for _, image := range entries {
-		dst = append(dst, sealed[image.Off:image.Off+int64(image.Pages)*page.SizeBytes]...)
+		dst = append(dst, sealedPages[image.Off:image.Off+int64(image.Pages)*page.SizeBytes]...)
 	}
 	b = dst[base:] // append may have reallocated dst
 	binary.LittleEndian.PutUint64(b[bytesOff:], uint64(len(b)-dataOffset))
@@ -239,12 +239,12 @@ func dataOff(count int) int {
 
 // scan indexes the images in both files. Images in later batches supersede earlier ones.
 func (s *Store) scan() error {
-	newest := map[page.No]uint64{}
+	newestTx := map[page.No]uint64{}
 	for i := range s.files {
 		if s.files[i].file == nil {
 			continue
 		}
-		if err := s.scanFile(i, newest); err != nil {
+		if err := s.scanFile(i, newestTx); err != nil {
 			return fmt.Errorf("read %s: %w", FileNames[i], err)
 		}
 	}
@@ -254,7 +254,7 @@ func (s *Store) scan() error {
 // scanFile indexes the images in file i that are not older than the ones already indexed, and
 // positions the file after its last valid batch. newestTx holds the transaction of each page's
 // indexed image. The file with the newest batch becomes the current one.
-func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
+func (s *Store) scanFile(i int, newestTx map[page.No]uint64) error {
 	f := &s.files[i]
 	size, err := f.file.Size()
 	if err != nil {
@@ -265,20 +265,20 @@ func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
 		if err != nil {
 			return err
 		}
-		if b.bytes == 0 || b.prev != f.prev {
+		if b.sizeBytes == 0 || b.prev != f.prevHash {
 			return nil // the batch is torn, incomplete, or left from an earlier use of the file
 		}
 		for _, image := range b.images {
-			if newest[image.No] <= b.tx {
-				newest[image.No] = b.tx
+			if newestTx[image.No] <= b.tx {
+				newestTx[image.No] = b.tx
 				s.recovered[image.No] = Image{No: image.No, Pages: image.Pages, Off: f.off + image.Off, file: i}
 			}
 		}
 		if s.tx <= b.tx {
 			s.tx, s.current = b.tx, i
 		}
-		f.off += b.bytes
-		f.prev, f.upTo = b.hash, keepForRecovery
+		f.off += b.sizeBytes
+		f.prevHash, f.freeAfterTx = b.hash, keepForRecovery
 	}
 }
 
@@ -287,7 +287,7 @@ func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
 type decodedBatch struct {
 	tx         uint64
 	hash, prev uint64
-	bytes      int64
+	sizeBytes  int64
 	images     []Image // Image.Off is relative to the start of the batch
 }
 
@@ -311,7 +311,7 @@ func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 	if !newerVersion || err != nil {
 		return batch, err
 	}
-	if batch.bytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
+	if batch.sizeBytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
 		return decodedBatch{}, nil
 	}
 	return decodedBatch{}, s.opts.NewerFormat(uint32(magic>>56-'0'), uint32(imagesVersion-'0'))
@@ -338,7 +338,7 @@ func decodeBatch(b []byte, count int) decodedBatch {
 		return decodedBatch{}
 	}
 	batch := decodedBatch{
-		tx: binary.LittleEndian.Uint64(b[txOff:]), bytes: int64(len(b)),
+		tx: binary.LittleEndian.Uint64(b[txOff:]), sizeBytes: int64(len(b)),
 		hash: binary.LittleEndian.Uint64(b[hashOff:]), prev: binary.LittleEndian.Uint64(b[prevOff:]),
 	}
 	offset := int64(dataOff(count))

@@ -35,10 +35,10 @@ func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 //
 // openStart is the first cell of the run that extends from the previous word into the current one,
 // or noRun.
-func (r *Runs) next(n, limit int) (Run, bool) {
+func (r *Runs) next(n, limitCell int) (Run, bool) {
 	end, openStart := r.end(), noRun
 	i := r.Pos / wordBits
-	for ; i*wordBits < end && (openStart != noRun || i*wordBits < limit); i++ {
+	for ; i*wordBits < end && (openStart != noRun || i*wordBits < limitCell); i++ {
 		free, wordStart := r.freeBits(i, end), i*wordBits
 		if free == 0 && openStart == noRun {
 			continue
@@ -51,7 +51,7 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 				r.Pos = run.end()
 				return run, true
 			}
-			if openStart = noRun; wordStart >= limit { // this word was read only to find the end of the run
+			if openStart = noRun; wordStart >= limitCell { // this word was read only to find the end of the run
 				break
 			}
 		}

@@ -19,11 +19,11 @@ func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 // next returns the next run of at least n cells. It considers only the runs whose last cell is in a
 // word that ends after limitCell, but follows such a run to its start. It reads each word once, and
 // a second time if a returned run begins in that word.
-func (r *RunsBack) next(n, limit int) (Run, bool) {
+func (r *RunsBack) next(n, limitCell int) (Run, bool) {
 	openEnd := noRun // end (exclusive) of the run that extends into the next lower word
 	r.Pos = min(r.Pos, r.Cells.words()*wordBits)
 	i := (r.Pos+wordBits-1)/wordBits - 1
-	for ; i >= 0 && (openEnd != noRun || (i+1)*wordBits > limit); i-- {
+	for ; i >= 0 && (openEnd != noRun || (i+1)*wordBits > limitCell); i-- {
 		free, wordStart := r.freeBits(i), i*wordBits
 		if free == 0 && openEnd == noRun {
 			continue
@@ -38,7 +38,7 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 				return run, true
 			}
 			// this word was read only to find the start of the run
-			if openEnd = noRun; wordStart+wordBits <= limit {
+			if openEnd = noRun; wordStart+wordBits <= limitCell {
 				break
 			}
 		}

@@ -39,7 +39,7 @@ const exampleWord = 0x80520A27102E21
 
 // Each call of wantPieces gives the length of a piece, followed by the first cells of the expected
 // pieces. The run from cell 56 yields no pieces, because it might continue after the word.
-func TestFinder_SplitsClosedRunsWithinWord(t *testing.T) {
+func TestFinder_SplitsRunsButSkipsTrailingRunIfLengthIsUnknown(t *testing.T) {
 	wantPieces := func(n int, want ...int) {
 		t.Helper()
 		if diff := cmp.Diff(want, collectPieces(newCells(exampleWord), 0, n)); diff != "" {
@@ -105,7 +105,7 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 // cell. The first two requests find exact fits in exampleWord. The third gets cells 64 to 68, where
 // the upward search starts. The fourth finds nothing above its position, and on the way down passes
 // several longer runs before it reaches the run of 8 cells at 47.
-func TestFit_ChoosesTheExampleRuns(t *testing.T) {
+func TestFit_ChoosesTightestNearbyRun(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	wantFit := func(n, near, want int) {
 		t.Helper()

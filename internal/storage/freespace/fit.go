@@ -14,25 +14,25 @@ import "github.com/rookerydb/rookery/internal/base/mutation"
 // of words passed so far, or it would have ended the search. The d-th word therefore holds at most
 // 64/(n+d) candidates, which adds up to a few hundred per span. Words without a candidate are read
 // only once.
-func Fit(cells Cells, total, n, near int) (cell int, ok bool) {
-	best, _, ok := fit(cells, total, n, near)
+func Fit(cells Cells, totalCells, n, nearCell int) (cell int, ok bool) {
+	best, _, ok := fit(cells, totalCells, n, nearCell)
 	return best.Start, ok
 }
 
 // fit implements Fit. It returns the whole run and the number of words that it read.
-func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
-	if n > total {
+func fit(cells Cells, totalCells, n, nearCell int) (best Run, wordsRead int, ok bool) {
+	if n > totalCells {
 		return Run{}, 0, false
 	}
-	origin := min(near, total) / wordBits * wordBits
-	above := Runs{Cells: cells, Pos: origin, Total: total}
+	origin := min(nearCell, totalCells) / wordBits * wordBits
+	above := Runs{Cells: cells, Pos: origin, Total: totalCells}
 	best, ok = tightestAbove(&above, n)
 	if ok {
 		return best, above.WordsRead, true
 	}
 	// A run that straddles origin has fewer than n cells at or above origin; otherwise the upward
 	// search would have found it.
-	below := RunsBack{Cells: cells, Pos: min(total, origin+n)}
+	below := RunsBack{Cells: cells, Pos: min(totalCells, origin+n)}
 	best, ok = tightestBelow(&below, n, origin)
 	return best, above.WordsRead + below.WordsRead, ok
 }
@@ -40,13 +40,13 @@ func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
 // tightestAbove returns the best run of at least n cells at or after runs.Pos, by the rule that Fit
 // describes. Each tighter run that it finds reduces the distance that remains to be searched.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
-	origin, limit := runs.Pos, runs.end()
+	origin, limitCell := runs.Pos, runs.end()
 	for {
 		wanted := n
 		if mutation.Is(mutation.FitOneShort) && n > 1 {
 			wanted = n - 1
 		}
-		run, ok := runs.next(wanted, limit)
+		run, ok := runs.next(wanted, limitCell)
 		if !ok {
 			return best, found
 		}
@@ -57,16 +57,16 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 		if run.Count <= n {
 			return best, true
 		}
-		limit = min(limit, origin+(run.Count-n+1)*wordBits)
+		limitCell = min(limitCell, origin+(run.Count-n+1)*wordBits)
 	}
 }
 
 // tightestBelow is like tightestAbove, but searches downward, and measures distances from the cell
 // with the index origin.
 func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
-	limit := 0
+	limitCell := 0
 	for {
-		run, ok := runs.next(n, limit)
+		run, ok := runs.next(n, limitCell)
 		if !ok {
 			return best, found
 		}
@@ -77,6 +77,6 @@ func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
 		if run.Count == n {
 			return best, true
 		}
-		limit = max(limit, origin-(run.Count-n+1)*wordBits)
+		limitCell = max(limitCell, origin-(run.Count-n+1)*wordBits)
 	}
 }

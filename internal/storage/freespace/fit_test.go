@@ -59,7 +59,7 @@ func TestFit_MatchesNaiveImplementation(t *testing.T) {
 func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 	cells := allBusyCells(freespace.SpanPages)
 	for _, cell := range []int{100, 5000, 60_000} {
-		clearCells(cells, cell, 10)
+		markFree(cells, cell, 10)
 	}
 	wantFit := func(n, near, want int) {
 		t.Helper()
@@ -70,10 +70,10 @@ func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 	wantFit(10, 65_000, 60_000)
 	wantFit(8, 65_000, 60_000)
 	wantFit(8, 20_000, 60_000) // the upward search comes first
-	clearCells(cells, 59_900, 8)
+	markFree(cells, 59_900, 8)
 	wantFit(8, 60_100, 59_900) // tighter, and not much farther away
 	wantFit(8, 65_000, 60_000) // from here, the tighter run is too far away
-	clearCells(cells, 50_000, 7)
+	markFree(cells, 50_000, 7)
 	wantFit(7, 60_100, 59_900)
 }
 
@@ -81,9 +81,9 @@ func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 // Runs that begin in that word must not become candidates.
 func TestFit_IgnoresRunsBeyondDistanceLimit(t *testing.T) {
 	cells := allBusyCells(384)
-	clearCells(cells, 129, 63)
-	clearCells(cells, 262, 58)
-	clearCells(cells, 321, 59)
+	markFree(cells, 129, 63)
+	markFree(cells, 262, 58)
+	markFree(cells, 321, 59)
 	if got, ok := freespace.Fit(cells, 380, 59, 0); !ok || got != 129 {
 		t.Errorf("Fit(59 near 0) = %d, %v; want 129", got, ok)
 	}
@@ -94,7 +94,7 @@ func TestFit_IgnoresRunsBeyondDistanceLimit(t *testing.T) {
 // other search must find the whole run at 60.
 func TestFit_FindsRunsStraddlingStartPosition(t *testing.T) {
 	cells := allBusyCells(256)
-	clearCells(cells, 60, 8)
+	markFree(cells, 60, 8)
 	for near := range 256 {
 		for n := 1; n <= 8; n++ {
 			if got, ok := freespace.Fit(cells, 256, n, near); !ok || got != 60 && got != 64 {
@@ -170,7 +170,7 @@ func alternatingCells() freespace.Cells {
 }
 
 // markFree marks the n cells starting at cell as free.
-func clearCells(cells freespace.Cells, cell, n int) {
+func markFree(cells freespace.Cells, cell, n int) {
 	for i := cell; i < cell+n; i++ {
 		cells[i/8] &^= 1 << (i % 8)
 	}
@@ -188,7 +188,7 @@ func worstCaseCells(n, near, direction int) freespace.Cells {
 			if pos+count >= freespace.SpanPages {
 				return cells
 			}
-			clearCells(cells, pos, count)
+			markFree(cells, pos, count)
 			pos += count + 1
 		}
 	}
@@ -197,7 +197,7 @@ func worstCaseCells(n, near, direction int) freespace.Cells {
 		if end-count <= 0 {
 			return cells
 		}
-		clearCells(cells, end-count, count)
+		markFree(cells, end-count, count)
 		end -= count + 1
 	}
 }

@@ -17,11 +17,11 @@ import (
 // serves only as a range of pages here). Bitmap pages, the first page of each span, are not marked
 // in busy.
 type historyModel struct {
-	space     *freespace.Space
-	pages     *flatPages
-	busy      []bool
-	allocated int // allocated pages, excluding bitmap pages
-	runs      []freespace.FreeRun
+	space         *freespace.Space
+	pages         *flatPages
+	busy          []bool
+	allocated     int // allocated pages, excluding bitmap pages
+	allocatedRuns []freespace.FreeRun
 }
 
 func newHistoryModel(t *testing.T) *historyModel {
@@ -36,7 +36,7 @@ func newHistoryModel(t *testing.T) *historyModel {
 
 // freeCount returns the number of free pages below the end of the file.
 func (m *historyModel) freeCount() int {
-	return int(m.space.NextPage()) - int(freespace.FirstPage) - m.pages.created - m.allocated
+	return int(m.space.NextPage()) - int(freespace.FirstPage) - m.pages.createdCount - m.allocated
 }
 
 // hasFreeRun reports whether some span has n consecutive free pages below page next.
@@ -58,7 +58,7 @@ func (m *historyModel) hasFreeRun(n int, next page.No) bool {
 // into a new span.
 func (m *historyModel) alloc(t *testing.T, n int, near page.No) {
 	t.Helper()
-	next, bitmaps, free := m.space.NextPage(), m.pages.created, m.freeCount()
+	next, bitmaps, free := m.space.NextPage(), m.pages.createdCount, m.freeCount()
 	no := mustAlloc(t, m.space, n, near)
 	for i := no; i < no+page.No(n); i++ {
 		if int(i) >= len(m.busy) {
@@ -70,30 +70,30 @@ func (m *historyModel) alloc(t *testing.T, n int, near page.No) {
 		m.busy[i] = true
 	}
 	m.allocated += n
-	m.runs = append(m.runs, freespace.FreeRun{No: no, Pages: n})
+	m.allocatedRuns = append(m.allocatedRuns, freespace.FreeRun{No: no, Pages: n})
 	grown := m.space.NextPage() - next
 	if grown > 0 && free >= n && m.hasFreeRun(n, next) {
 		t.Fatalf("Alloc(%d) = %d grew the file by %d pages although a free run was available", n, no, grown)
 	}
 	spans := int((m.space.NextPage()-1-freespace.FirstPage)/freespace.SpanPages) + 1
-	if m.pages.created != spans || grown == 0 && m.pages.created != bitmaps {
-		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it, for %d spans", n, no, bitmaps, m.pages.created, spans)
+	if m.pages.createdCount != spans || grown == 0 && m.pages.createdCount != bitmaps {
+		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it, for %d spans", n, no, bitmaps, m.pages.createdCount, spans)
 	}
 }
 
 // freeAllocatedRun frees all pages of m.allocatedRuns[i], and checks that this changes neither the
 // number of bitmap pages nor the length of the file.
-func (m *historyModel) freeRun(t *testing.T, i int) {
+func (m *historyModel) freeAllocatedRun(t *testing.T, i int) {
 	t.Helper()
-	run, next, bitmaps := m.runs[i], m.space.NextPage(), m.pages.created
+	run, next, bitmaps := m.allocatedRuns[i], m.space.NextPage(), m.pages.createdCount
 	mustFree(t, m.space, run.No, run.Pages)
 	for no := run.No; no < run.No+page.No(run.Pages); no++ {
 		m.busy[no] = false
 	}
 	m.allocated -= run.Pages
-	m.runs[i] = m.runs[len(m.runs)-1]
-	m.runs = m.runs[:len(m.runs)-1]
-	if m.pages.created != bitmaps || m.space.NextPage() != next {
+	m.allocatedRuns[i] = m.allocatedRuns[len(m.allocatedRuns)-1]
+	m.allocatedRuns = m.allocatedRuns[:len(m.allocatedRuns)-1]
+	if m.pages.createdCount != bitmaps || m.space.NextPage() != next {
 		t.Fatalf("Free(%d) changed the number of bitmap pages or the length of the file", run.No)
 	}
 }
@@ -156,10 +156,10 @@ func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 		case m.allocated < 1000:
 			growing = true
 		}
-		if !full && growing == (random.IntN(8) > 0) || len(m.runs) == 0 {
+		if !full && growing == (random.IntN(8) > 0) || len(m.allocatedRuns) == 0 {
 			m.alloc(t, m.drawRunLen(random, spans), page.No(random.Uint64N(uint64(m.space.NextPage()))))
 		} else {
-			m.freeRun(t, random.IntN(len(m.runs)))
+			m.freeAllocatedRun(t, random.IntN(len(m.allocatedRuns)))
 		}
 		if op%(ops/8) == 0 {
 			m.check(t)
@@ -169,11 +169,11 @@ func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 		t.Error("the file was never full")
 	}
 	t.Logf("%d operations; the file was full %d times", ops, timesFull)
-	for len(m.runs) > 0 {
-		m.freeRun(t, len(m.runs)-1)
+	for len(m.allocatedRuns) > 0 {
+		m.freeAllocatedRun(t, len(m.allocatedRuns)-1)
 	}
 	m.check(t)
-	for range m.pages.created { // nothing leaked: every span can be allocated as one run
+	for range m.pages.createdCount { // nothing leaked: every span can be allocated as one run
 		m.alloc(t, freespace.RunPagesMax, 0)
 	}
 }

@@ -56,18 +56,18 @@ func (s *Space) View() View { return s.view }
 // Alloc prefers a tightly fitting run close to nearPage (0 for no preference) in the same span. It
 // then tries the other spans in order, and grows the file only if no span has a long enough free
 // run below NextPage. A run never crosses a span boundary.
-func (s *Space) Alloc(n int, near page.No) (page.No, error) {
+func (s *Space) Alloc(n int, nearPage page.No) (page.No, error) {
 	if n < 1 || n > RunPagesMax {
 		return 0, &RunSizeError{Pages: n}
 	}
 	s.beginChange()
 	defer s.endChange()
-	near = min(max(near, FirstPage), s.view.Next-1)
-	if no, ok, err := s.allocInSpan(spanIndex(near), n, cellIndex(near)); ok || err != nil {
+	nearPage = min(max(nearPage, FirstPage), s.view.Next-1)
+	if no, ok, err := s.allocInSpan(spanIndex(nearPage), n, cellIndex(nearPage)); ok || err != nil {
 		return no, err
 	}
 	for span := range s.view.spanCount() {
-		if span == spanIndex(near) {
+		if span == spanIndex(nearPage) {
 			continue
 		}
 		if no, ok, err := s.allocInSpan(span, n, 0); ok || err != nil {
@@ -87,7 +87,7 @@ func (s *Space) endChange() { s.changing = false }
 
 // allocInSpan allocates n cells of a span close to nearCell. It returns false if the span has no
 // free run of that length below NextPage.
-func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
+func (s *Space) allocInSpan(span, n, nearCell int) (page.No, bool, error) {
 	h := s.hints.spanHint(span)
 	if h.runMax < n {
 		return 0, false, nil
@@ -96,7 +96,7 @@ func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
 	if err != nil {
 		return 0, false, err
 	}
-	cell, ok := Fit(cells, s.view.cellCount(span), n, max(near, h.fullWords*wordBits))
+	cell, ok := Fit(cells, s.view.cellCount(span), n, max(nearCell, h.fullWords*wordBits))
 	if !ok {
 		h.recordMiss(n)
 		return 0, false, nil

@@ -12,9 +12,9 @@ import (
 // flatPages is an in-memory Pages without transactions, so that benchmarks and long histories spend
 // little time outside the allocator.
 type flatPages struct {
-	bitmaps map[page.No][]byte
-	created int
-	onWrite func() // if not nil, called by Copy and Create
+	bitmaps      map[page.No][]byte
+	createdCount int
+	onWrite      func() // if not nil, called by Copy and Create
 }
 
 func (m *flatPages) Page(no page.No) ([]byte, error) { return m.bitmaps[no], nil }
@@ -31,7 +31,7 @@ func (m *flatPages) Create(no page.No) ([]byte, error) {
 		m.onWrite()
 	}
 	m.bitmaps[no] = make([]byte, page.SizeBytes)
-	m.created++
+	m.createdCount++
 	return m.bitmaps[no], nil
 }
 

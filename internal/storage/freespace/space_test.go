@@ -133,7 +133,7 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 
 // Hints lets a search skip the leading words of a bitmap that have no free cell. After a page in
 // such a word has been freed, the search must no longer skip that word.
-func TestAlloc_ReusesPagesFreedBeforeHintPosition(t *testing.T) {
+func TestAlloc_ReusesPagesFreedInFormerlyFullWords(t *testing.T) {
 	s, _ := newSpace(t)
 	mustAlloc(t, s, 1000, 0)
 	mustFree(t, s, 100, 1)

@@ -81,7 +81,7 @@ func ReadExport(r io.Reader) (Export, error) {
 		return Export{}, &FormatError{Line: d.lineNumber + 1, Reason: fmt.Sprintf("longer than %d bytes", lineBytesMax)}
 	case err != nil:
 		return Export{}, fmt.Errorf("read recording: %w", err)
-	case !d.ended:
+	case !d.sawLastLine:
 		return Export{}, &FormatError{Line: d.lineNumber + 1, Reason: "the file ends before its last line"}
 	}
 	return d.export, nil
@@ -89,10 +89,10 @@ func ReadExport(r io.Reader) (Export, error) {
 
 // decoder decodes an export file line by line.
 type decoder struct {
-	export     Export
-	lineNumber int
-	eventCount int
-	ended      bool
+	export      Export
+	lineNumber  int
+	eventCount  int
+	sawLastLine bool
 }
 
 // decode consumes the next line. It returns the reason if the line is invalid, and "" otherwise.
@@ -100,7 +100,7 @@ func (d *decoder) decode(text []byte) (reason string) {
 	if d.lineNumber == 1 {
 		return d.decodeHead(text)
 	}
-	if d.ended {
+	if d.sawLastLine {
 		return "something follows the last line"
 	}
 	var line bodyLine
@@ -113,7 +113,7 @@ func (d *decoder) decode(text []byte) (reason string) {
 	case line.Sequence != nil:
 		return d.addEvent(&line)
 	case line.Events != nil:
-		d.ended = true
+		d.sawLastLine = true
 		if *line.Events != d.eventCount {
 			return fmt.Sprintf("%d events are announced, %d are there", *line.Events, d.eventCount)
 		}
@@ -149,8 +149,8 @@ func (d *decoder) addEvent(line *bodyLine) (reason string) {
 	if len(d.export.Environments) == 0 {
 		return "an event stands before the first environment"
 	}
-	if d.eventCount == importEventsMax {
-		return fmt.Sprintf("more than %d events", importEventsMax)
+	if d.eventCount == fileEventsMax {
+		return fmt.Sprintf("more than %d events", fileEventsMax)
 	}
 	e, reason := line.toEvent()
 	if reason != "" {

@@ -36,7 +36,7 @@ const (
 	environmentsMax = 1024
 	// fileEventsMax limits the number of events that ReadExport accepts in one export file. A
 	// million events take 100 MB of memory to read.
-	importEventsMax = 1 << 20
+	fileEventsMax = 1 << 20
 	// timelineWidthMax limits the number of columns in a timeline.
 	timelineWidthMax = 1000
 )

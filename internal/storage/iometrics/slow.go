@@ -14,11 +14,11 @@ type runningOps struct {
 // runningOp is an operation in progress. Watch.Poll sets countedAsSlow when it finds the operation
 // hanging, so that the operation is not counted again when it ends.
 type runningOp struct {
-	start time.Time
-	bytes int64
-	file  string
-	kind  Kind
-	slow  bool
+	start         time.Time
+	bytes         int64
+	file          string
+	kind          Kind
+	countedAsSlow bool
 }
 
 // noSlot is the slot of an operation that is not tracked because too many are running at once.
@@ -37,12 +37,12 @@ func (r *runningOps) add(op *Op) int8 {
 
 // remove frees a slot, and reports whether its operation was already counted as slow while it was
 // running.
-func (r *runningOps) remove(slot int8) (slow bool) {
+func (r *runningOps) remove(slot int8) (countedAsSlow bool) {
 	if slot == noSlot {
 		return false
 	}
 	r.used &^= 1 << slot
-	return r.ops[slot].slow
+	return r.ops[slot].countedAsSlow
 }
 
 // Running returns the operations in progress, in no particular order.
@@ -52,7 +52,7 @@ func (r *Recorder) Running() []Running {
 	var list []Running
 	for i, op := range r.running.ops {
 		if r.running.used&(1<<i) != 0 {
-			list = append(list, Running{Kind: op.kind, File: op.file, Start: op.start.UTC(), Bytes: op.bytes, Slow: op.slow})
+			list = append(list, Running{Kind: op.kind, File: op.file, Start: op.start.UTC(), Bytes: op.bytes, Slow: op.countedAsSlow})
 		}
 	}
 	return list
@@ -73,13 +73,13 @@ func (l *slowList) add(e Event) {
 // since returns the retained events, oldest first. It omits as many of the earliest events ever
 // added as the argument skip specifies, so a caller that passes an earlier value of count gets only
 // the events added since then.
-func (l *slowList) since(seen uint64) []Event {
+func (l *slowList) since(skip uint64) []Event {
 	if l.count > SlowMax {
-		seen = max(seen, l.count-SlowMax)
+		skip = max(skip, l.count-SlowMax)
 	}
 	var list []Event
-	for ; seen < l.count; seen++ {
-		list = append(list, l.events[seen%SlowMax])
+	for ; skip < l.count; skip++ {
+		list = append(list, l.events[skip%SlowMax])
 	}
 	return list
 }
@@ -126,10 +126,10 @@ func (w *Watch) Poll() (hanging []Running, ended []Event) {
 	defer r.mu.Unlock()
 	for i := range r.running.ops {
 		op := &r.running.ops[i]
-		if r.running.used&(1<<i) == 0 || op.slow || !op.kind.IsSingleCall() || now.Sub(op.start) < r.slowAfter {
+		if r.running.used&(1<<i) == 0 || op.countedAsSlow || !op.kind.IsSingleCall() || now.Sub(op.start) < r.slowAfter {
 			continue
 		}
-		op.slow = true
+		op.countedAsSlow = true
 		r.stats[op.kind].totals.Slow++
 		hanging = append(hanging, Running{Kind: op.kind, File: op.file, Start: op.start.UTC(), Bytes: op.bytes, Slow: true})
 	}

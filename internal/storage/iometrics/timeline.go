@@ -52,7 +52,7 @@ func (t Timeline) drawEnvironment(b *strings.Builder, env Environment) {
 	}
 	t.drawTracks(b, events, from, to)
 	writeStats(b, events)
-	writeLongest(b, events)
+	writeLongestAndFailed(b, events)
 }
 
 // visibleEvents returns the events that end within the time range being drawn.
@@ -99,28 +99,28 @@ func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.T
 
 // drawTrack returns the row for one track, and reports whether the track has any events.
 func drawTrack(events []Event, track Track, from time.Time, columnDuration time.Duration, width int) (line string, hasEvents bool) {
-	used := make([]time.Duration, width)
+	busyTime := make([]time.Duration, width)
 	// offset up to which earlier events cover the track, so that overlapping time counts once
 	var covered time.Duration
 	sorted := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Kind.Track() != track })
 	slices.SortStableFunc(sorted, func(a, b Event) int { return a.Start.Compare(b.Start) })
-	touched := make([]bool, width)
+	columnHasEvent := make([]bool, width)
 	for _, e := range sorted {
 		start, end := e.Start.Sub(from), e.End().Sub(from)
-		touched[min(start/columnDuration, time.Duration(width-1))] = true
+		columnHasEvent[min(start/columnDuration, time.Duration(width-1))] = true
 		for start = max(start, covered); start < end; {
 			i := min(start/columnDuration, time.Duration(width-1))
 			next := min(end, (i+1)*columnDuration)
-			used[i] += next - start
-			touched[i] = true
+			busyTime[i] += next - start
+			columnHasEvent[i] = true
 			start = next
 		}
 		covered = max(covered, end)
 	}
 	runes := make([]rune, width)
 	for i := range runes {
-		shade := int(math.Ceil(8 * float64(used[i]) / float64(columnDuration)))
-		if touched[i] {
+		shade := int(math.Ceil(8 * float64(busyTime[i]) / float64(columnDuration)))
+		if columnHasEvent[i] {
 			shade = max(shade, 1) // even the shortest event is visible
 		}
 		runes[i] = shades[min(shade, len(shades)-1)]
@@ -151,7 +151,7 @@ func writeStats(b *strings.Builder, events []Event) {
 const longestShown = 5
 
 // writeLongestAndFailed lists the longest single-call operations, and then all failed operations.
-func writeLongest(b *strings.Builder, events []Event) {
+func writeLongestAndFailed(b *strings.Builder, events []Event) {
 	single := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return !e.Kind.IsSingleCall() })
 	slices.SortStableFunc(single, func(a, b Event) int { return cmp.Compare(b.Duration, a.Duration) })
 	b.WriteString("  longest:\n")

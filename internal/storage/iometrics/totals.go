@@ -65,7 +65,7 @@ type kindStats struct {
 // minuteStats is a compact form of Minute. unixMinute is the start of the minute, in minutes since 1970.
 // The fields time and longest are in nanoseconds.
 type minuteStats struct {
-	number        int64
+	unixMinute    int64
 	count         uint64
 	bytes         int64
 	time, longest int64
@@ -84,10 +84,10 @@ func (k *kindStats) add(e *compactEvent) {
 	if k.minutes == nil {
 		k.minutes = new([MinutesMax]minuteStats)
 	}
-	number := (e.start + e.duration) / int64(time.Minute)
-	m := &k.minutes[uint64(number)%MinutesMax]
-	if m.number != number {
-		*m = minuteStats{number: number}
+	unixMinute := (e.start + e.duration) / int64(time.Minute)
+	m := &k.minutes[uint64(unixMinute)%MinutesMax]
+	if m.unixMinute != unixMinute {
+		*m = minuteStats{unixMinute: unixMinute}
 	}
 	m.count++
 	m.bytes += e.bytes
@@ -118,10 +118,10 @@ func (r *Recorder) Minutes() []Minute {
 	last := r.now().UnixNano() / int64(time.Minute)
 	var list []Minute
 	for _, kind := range Kinds() {
-		for number := last - MinutesMax + 1; number <= last; number++ {
-			if m, ok := r.loadMinute(kind, number); ok {
+		for unixMinute := last - MinutesMax + 1; unixMinute <= last; unixMinute++ {
+			if m, ok := r.loadMinute(kind, unixMinute); ok {
 				list = append(list, Minute{
-					Kind: kind, Start: time.Unix(60*number, 0).UTC(), Count: m.count, Bytes: m.bytes,
+					Kind: kind, Start: time.Unix(60*unixMinute, 0).UTC(), Count: m.count, Bytes: m.bytes,
 					Time: time.Duration(m.time), Longest: time.Duration(m.longest),
 				})
 			}
@@ -131,13 +131,13 @@ func (r *Recorder) Minutes() []Minute {
 }
 
 // loadMinute returns a copy of one minute's statistics, or false if that minute had no events.
-func (r *Recorder) loadMinute(kind Kind, number int64) (minuteStats, bool) {
+func (r *Recorder) loadMinute(kind Kind, unixMinute int64) (minuteStats, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	minutes := r.stats[kind].minutes
 	if minutes == nil {
 		return minuteStats{}, false
 	}
-	m := minutes[uint64(number)%MinutesMax]
-	return m, m.number == number && m.count > 0
+	m := minutes[uint64(unixMinute)%MinutesMax]
+	return m, m.unixMinute == unixMinute && m.count > 0
 }

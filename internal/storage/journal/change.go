@@ -41,7 +41,7 @@ func AppendPage(dst []byte, page, hash uint64, before, after []byte) []byte {
 	dst = appendChange(dst, page, len(after)/PageBytes, kind)
 	dst = binary.LittleEndian.AppendUint64(dst, hash)
 	if before == nil {
-		return AppendNew(dst, after)
+		return AppendDiffFromZeros(dst, after)
 	}
 	return AppendDiff(dst, before, after)
 }

@@ -57,7 +57,7 @@ func AppendDiff(dst, before, after []byte) []byte {
 }
 
 // AppendDiffFromZeros appends the ranges that turn a page or run of zeros into after.
-func AppendNew(dst, after []byte) []byte {
+func AppendDiffFromZeros(dst, after []byte) []byte {
 	if len(after) == PageBytes {
 		return AppendDiff(dst, zeros[:], after)
 	}

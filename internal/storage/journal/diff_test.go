@@ -22,7 +22,7 @@ func TestDiff_TurnsBeforeIntoAfter(t *testing.T) {
 			}
 		}
 		wantApplies(t, journal.AppendDiff(nil, before, after), before, after)
-		wantApplies(t, journal.AppendNew(nil, after), make([]byte, len(after)), after)
+		wantApplies(t, journal.AppendDiffFromZeros(nil, after), make([]byte, len(after)), after)
 	}
 }
 
@@ -77,10 +77,10 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 
 // The expected size is the sum of the terminator, the length (2 bytes), the distance, and bytes 0
 // to 9000 of the run.
-func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
+func TestAppendDiffFromZeros_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	run := make([]byte, 3*journal.PageBytes)
 	run[5], run[9000] = 1, 2
-	ranges := journal.AppendNew(nil, run)
+	ranges := journal.AppendDiffFromZeros(nil, run)
 	if got, want := len(ranges), 1+2+1+9001; got != want {
 		t.Errorf("the encoded ranges have %d bytes, want %d", got, want)
 	}

@@ -30,7 +30,7 @@ type Options struct {
 	// LastReplayedJournal is the number of the last file in which Replay found records, or 0 if
 	// that is unknown. Files with higher numbers were prepared but never used, so Create may reuse
 	// them immediately.
-	Replayed uint64
+	LastReplayedJournal uint64
 }
 
 // Log appends records to the journals. Only the writer may call Append. Prepare, Retire and Stats
@@ -98,7 +98,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 		}
 	}
 	h.Env, h.Journal, h.Prev = l.opts.Env, l.number, l.prevHash
-	hash, err := seal(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
+	hash, err := finishRecord(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
 	if err != nil {
 		return AppendResult{}, err
 	}
@@ -142,7 +142,7 @@ func (l *Log) Prepare() error { return l.pool.prepare() }
 
 // Retire turns the files whose numbers are less than firstKept into spares, or deletes them. Calls
 // must not be concurrent with each other.
-func (l *Log) Retire(before uint64) error { return l.pool.retire(before) }
+func (l *Log) Retire(firstKept uint64) error { return l.pool.retire(firstKept) }
 
 // Close closes the log's files. No other method may be running.
 func (l *Log) Close() error {

@@ -198,7 +198,7 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 	}
 	// Stale records in a recycled file must not be replayed.
 	got, _, err := replay(testOptions(disk), journal.Start{
-		Position: journal.Position{Journal: s.FirstNumber}, Tx: firstTx(t, disk, s.FirstNumber) - 1, Hash: prevHash(t, disk, s.FirstNumber),
+		Position: journal.Position{Journal: s.FirstNumber}, Tx: firstRecordTx(t, disk, s.FirstNumber) - 1, Hash: firstRecordPrevHash(t, disk, s.FirstNumber),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -221,12 +221,12 @@ func firstRecord(t *testing.T, disk vfs.FS, number uint64) journal.Record {
 	return r
 }
 
-func firstTx(t *testing.T, disk vfs.FS, number uint64) uint64 {
+func firstRecordTx(t *testing.T, disk vfs.FS, number uint64) uint64 {
 	t.Helper()
 	return firstRecord(t, disk, number).Tx
 }
 
-func prevHash(t *testing.T, disk vfs.FS, number uint64) uint64 {
+func firstRecordPrevHash(t *testing.T, disk vfs.FS, number uint64) uint64 {
 	t.Helper()
 	return firstRecord(t, disk, number).Prev
 }

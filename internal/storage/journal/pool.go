@@ -58,16 +58,16 @@ func newPool(opts Options) (*pool, error) {
 	for _, f := range slices.Concat(listed.journals, listed.spares) {
 		p.lastNumber = max(p.lastNumber, f.Number)
 	}
-	return p, p.recycleUnused()
+	return p, p.convertUnusedToSpares()
 }
 
 // convertUnusedToSpares turns the files that were prepared but never used into spares. This lets a
 // log start even if the disk has no space for another file.
-func (p *pool) recycleUnused() error {
-	if p.opts.Replayed == 0 {
+func (p *pool) convertUnusedToSpares() error {
+	if p.opts.LastReplayedJournal == 0 {
 		return nil
 	}
-	for n := len(p.files); n > 0 && p.files[n-1].Number > p.opts.Replayed; n-- {
+	for n := len(p.files); n > 0 && p.files[n-1].Number > p.opts.LastReplayedJournal; n-- {
 		f := p.files[n-1]
 		if err := p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))); err != nil {
 			return fmt.Errorf("keep unused journal %d: %w", f.Number, err)
@@ -275,9 +275,9 @@ func (p *pool) removeIfExists(name string) error {
 
 // retire turns the files whose numbers are less than firstKept into spares. It keeps the largest
 // SparesMax spares and deletes the others.
-func (p *pool) retire(before uint64) error {
+func (p *pool) retire(firstKept uint64) error {
 	for {
-		retired, keep, ok := p.popRetirable(before)
+		retired, keep, ok := p.popRetirable(firstKept)
 		if !ok {
 			return nil
 		}
@@ -289,10 +289,10 @@ func (p *pool) retire(before uint64) error {
 
 // popRetirable removes the first file from p.files if its number is less than firstKept. keep
 // reports whether the file is worth keeping as a spare.
-func (p *pool) popRetirable(before uint64) (retired fileInfo, keep, ok bool) {
+func (p *pool) popRetirable(firstKept uint64) (retired fileInfo, keep, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.files) == 0 || p.files[0].Number >= before {
+	if len(p.files) == 0 || p.files[0].Number >= firstKept {
 		return fileInfo{}, false, false
 	}
 	retired = p.files[0]
@@ -341,10 +341,10 @@ func (p *pool) retireFile(retired fileInfo, keep bool) error {
 
 // putBack reinserts f at the front of list, which is p.files or p.spares, after a file operation
 // failed without effect, so that the operation can be retried.
-func (p *pool) putBack(files *[]fileInfo, f fileInfo) {
+func (p *pool) putBack(list *[]fileInfo, f fileInfo) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	*files = slices.Insert(*files, 0, f)
+	*list = slices.Insert(*list, 0, f)
 }
 
 // takeSurplusLocked removes and returns the smallest spare if there are more than SparesMax.

@@ -47,7 +47,7 @@ func AppendRecord(dst []byte, h Header, payload []byte, compressAbove int, c Cip
 	record = dst[base:cap(dst)]
 	stored, flags := putPayload(record[HeaderBytes:], payload, compressAbove)
 	record = record[:paddedBytes(HeaderBytes+stored)]
-	hash, err = seal(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, c)
+	hash, err = finishRecord(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, c)
 	return dst[:base+len(record)], hash, err
 }
 
@@ -238,7 +238,7 @@ type payloadInfo struct {
 
 // finishRecord completes a record whose payload is already in place. It writes the header, clears
 // the padding, encrypts the payload if c is not nil, and returns the record's hash.
-func seal(record []byte, h Header, info payloadInfo, c Cipher) (uint64, error) {
+func finishRecord(record []byte, h Header, info payloadInfo, c Cipher) (uint64, error) {
 	invariant.Assert(len(h.State) <= StateBytesMax, "state of %d bytes", len(h.State))
 	clear(record[:HeaderBytes])
 	clear(record[HeaderBytes+info.stored:])

@@ -79,7 +79,7 @@ func TestChange_RoundTrips(t *testing.T) {
 	want := []journal.Change{
 		{Page: 1 << 40, Pages: 700, Kind: journal.Free},
 		{Page: 7, Pages: 1, Kind: journal.Diff, Hash: 0x1112131415161718, Ranges: journal.AppendDiff(nil, before, after)},
-		{Page: 8, Pages: 2, Kind: journal.New, Hash: 9, Ranges: journal.AppendNew(nil, append(after, before...))},
+		{Page: 8, Pages: 2, Kind: journal.New, Hash: 9, Ranges: journal.AppendDiffFromZeros(nil, append(after, before...))},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -31,9 +31,9 @@ func (l *Log) BytesBetween(from, to Position) (total int64) {
 
 // Remove is like Retire, but deletes the files instead of keeping spares. It is meant for a full
 // disk, on which the journals that were retained for a backup must be given up.
-func (l *Log) Remove(before uint64) error {
+func (l *Log) Remove(firstKept uint64) error {
 	for {
-		retired, _, ok := l.pool.popRetirable(before)
+		retired, _, ok := l.pool.popRetirable(firstKept)
 		if !ok {
 			return nil
 		}
@@ -45,13 +45,13 @@ func (l *Log) Remove(before uint64) error {
 
 // RemoveBefore is like Log.Remove for a directory on which no Log is open. It deletes the journals
 // in dir whose numbers are less than firstKept, and returns how many it deleted.
-func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
+func RemoveBefore(fsys vfs.FS, dir string, firstKept uint64) (removed int, err error) {
 	listed, err := listFiles(fsys, dir)
 	if err != nil {
 		return 0, err
 	}
 	for _, f := range listed.journals {
-		if f.Number >= before {
+		if f.Number >= firstKept {
 			break
 		}
 		if err := fsys.Remove(path.Join(dir, fileName(f.Number))); err != nil {

@@ -29,12 +29,12 @@ var fields = []field{
 	{"overflow", func(p []byte) { page.SetOverflowBytes(p, -1) }},
 	{"tx", func(p []byte) { page.SetTx(p, ^uint64(0)) }},
 	{"owner", func(p []byte) { page.SetOwner(p, ^uint64(0)) }},
-	{"mac", func(p []byte) { fill(page.MAC(p)) }},
-	{"nonce", func(p []byte) { fill(page.Nonce(p)) }},
-	{"payload", func(p []byte) { fill(page.Payload(p)) }},
+	{"mac", func(p []byte) { setAllBits(page.MAC(p)) }},
+	{"nonce", func(p []byte) { setAllBits(page.Nonce(p)) }},
+	{"payload", func(p []byte) { setAllBits(page.Payload(p)) }},
 }
 
-func fill(b []byte) {
+func setAllBits(b []byte) {
 	for i := range b {
 		b[i] = 0xFF
 	}
@@ -139,7 +139,7 @@ func TestHeader_RoundTrips(t *testing.T) {
 
 func TestInit_PreservesTransactionAndOwner(t *testing.T) {
 	p := make([]byte, page.SizeBytes)
-	fill(p)
+	setAllBits(p)
 	page.SetTx(p, 5)
 	page.SetOwner(p, 6)
 	page.Init(p, 7, page.Leaf)

@@ -14,7 +14,9 @@ func (n No) String() string { return strconv.FormatUint(uint64(n), 10) }
 
 // RunLenForValue returns the number of pages that an overflow run needs for a value of valueBytes
 // bytes, which is between 0 and OverflowBytesMax.
-func RunPages(n int) int { return (HeaderBytes + n + SizeBytes - 1) / SizeBytes }
+func RunLenForValue(valueBytes int) int {
+	return (HeaderBytes + valueBytes + SizeBytes - 1) / SizeBytes
+}
 
 // RunLen returns the number of pages in the page or run that starts with p. Only an overflow run
 // has more than one.
@@ -22,5 +24,5 @@ func RunLen(p []byte) int {
 	if KindOf(p) != Overflow {
 		return 1
 	}
-	return RunPages(OverflowBytes(p))
+	return RunLenForValue(OverflowBytes(p))
 }

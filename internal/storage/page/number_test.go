@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-func TestRunPages(t *testing.T) {
+func TestRunLenForValue_AllowsForOneHeader(t *testing.T) {
 	check := func(bytes, want int) {
 		t.Helper()
-		if got := page.RunPages(bytes); got != want {
+		if got := page.RunLenForValue(bytes); got != want {
 			t.Errorf("RunLenForValue(%d) = %d, want %d", bytes, got, want)
 		}
 	}

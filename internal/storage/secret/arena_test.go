@@ -146,7 +146,7 @@ func TestArena_PanicsOnMisuse(t *testing.T) {
 }
 
 // A slice used after Free must not read as zeros, which would look like a new page.
-func TestArena_PoisonsUnderInvariants(t *testing.T) {
+func TestArena_PoisonsFreedMemoryIfInvariantsAreEnabled(t *testing.T) {
 	if !invariant.Enabled {
 		t.Skip("built without invariants")
 	}

@@ -66,7 +66,7 @@ func TestGetBatch_StopsAtFirstError(t *testing.T) {
 	first, second := f.insert(10), f.insert(5000)
 	missing := first + 1000
 	beyondFile := section.RowID(1<<40) << 10
-	wantError := func(want int, ids ...section.RowID) error {
+	wantErrorAfter := func(want int, ids ...section.RowID) error {
 		t.Helper()
 		var batch section.Batch
 		got, err := f.GetBatch(&batch, copy(batch.IDs[:], ids))
@@ -76,16 +76,16 @@ func TestGetBatch_StopsAtFirstError(t *testing.T) {
 		return err
 	}
 	var noRow *section.NoRowError
-	if err := wantError(1, first, missing, second); !errors.As(err, &noRow) || noRow.ID != missing {
+	if err := wantErrorAfter(1, first, missing, second); !errors.As(err, &noRow) || noRow.ID != missing {
 		t.Errorf("got %v, want *NoRowError for %v", err, missing)
 	}
-	if err := wantError(1, second, missing, beyondFile); !errors.As(err, &noRow) {
+	if err := wantErrorAfter(1, second, missing, beyondFile); !errors.As(err, &noRow) {
 		t.Errorf("got %v, want the error of the earlier row", err)
 	}
-	_ = wantError(2, first, second, beyondFile)
-	_ = wantError(0, beyondFile, first)
+	_ = wantErrorAfter(2, first, second, beyondFile)
+	_ = wantErrorAfter(0, beyondFile, first)
 	var corrupt *section.CorruptError
-	if err := wantError(0, section.RowID(uint64(f.State().First)<<10)); !errors.As(err, &corrupt) {
+	if err := wantErrorAfter(0, section.RowID(uint64(f.State().First)<<10)); !errors.As(err, &corrupt) {
 		t.Errorf("got %v, want *CorruptError for a header page", err)
 	}
 }

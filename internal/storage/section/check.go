@@ -22,7 +22,7 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 		for list := range v.state.FreeLists {
 			c.checkFreeList(uint8(list) + level1KiB)
 		}
-		c.compareCounts()
+		c.checkUnlistedAndCounts()
 	}
 }
 
@@ -107,14 +107,14 @@ func isNonzero(b byte) bool { return b != 0 }
 
 // checkDataPage checks the i-th data page of a section, and its level in the header h. The active
 // page must be recorded as levelFull, whatever its free space.
-func (c *checker) checkDataPage(h headerPage, header page.No, i int) {
-	no := header + 1 + page.No(i)
+func (c *checker) checkDataPage(h headerPage, headerNo page.No, i int) {
+	no := headerNo + 1 + page.No(i)
 	d, err := readDataPage(c.view.reader, no)
 	if err != nil {
 		c.report(err)
 		return
 	}
-	c.expect(page.Number(d) == no && d.headerNo() == header, no, "data page of another section")
+	c.expect(page.Number(d) == no && d.headerNo() == headerNo, no, "data page of another section")
 	if no == c.view.state.Active {
 		c.found.Active = no
 		c.expect(h.levels()[i] == levelFull, no, "the active page is offered to others")
@@ -128,7 +128,7 @@ func (c *checker) checkDataPage(h headerPage, header page.No, i int) {
 // checkCells checks that the cells of a page are within bounds, do not overlap, and match the
 // page's counts.
 func (c *checker) checkCells(d dataPage, no page.No) {
-	var spans [][2]int
+	var cellRanges [][2]int
 	rows, bytes := 0, 0
 	for slot := range d.slotCount() {
 		if off, _ := d.slot(slot); off == 0 {
@@ -140,15 +140,15 @@ func (c *checker) checkCells(d dataPage, no page.No) {
 			continue
 		}
 		if off, _ := d.slot(slot); len(cell) > 0 {
-			spans = append(spans, [2]int{off, off + len(cell)})
+			cellRanges = append(cellRanges, [2]int{off, off + len(cell)})
 		}
 		rows++
 		bytes += len(cell)
 		c.checkRow(d, no, cell, stub)
 	}
-	slices.SortFunc(spans, func(a, b [2]int) int { return a[0] - b[0] })
-	for i := 1; i < len(spans); i++ {
-		c.expect(spans[i-1][1] <= spans[i][0], no, "two cells overlap")
+	slices.SortFunc(cellRanges, func(a, b [2]int) int { return a[0] - b[0] })
+	for i := 1; i < len(cellRanges); i++ {
+		c.expect(cellRanges[i-1][1] <= cellRanges[i][0], no, "two cells overlap")
 	}
 	c.expect(rows == d.rowCount(), no, "the count of rows is wrong")
 	c.expect(page.SizeBytes-page.Upper(d) == bytes+page.Dead(d), no, "the count of dead bytes is wrong")
@@ -162,15 +162,15 @@ func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
 		return
 	}
 	runNo := stubTarget(cell)
-	run, err := readRun(c.view.reader, runNo)
+	run, err := readOverflowRun(c.view.reader, runNo)
 	if err != nil {
 		c.report(err)
 		return
 	}
 	n := page.OverflowBytes(run)
-	c.markReached(runNo, page.RunPages(n))
+	c.markReached(runNo, page.RunLenForValue(n))
 	c.found.Bytes += uint64(n)
-	c.found.OverflowPages += uint64(page.RunPages(n))
+	c.found.OverflowPages += uint64(page.RunLenForValue(n))
 	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.headerNo(), runNo, "run of a row in another section")
 	c.expect(n > CellBytesMax, runNo, "run of a row that is short")
 }
@@ -224,7 +224,7 @@ func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.N
 
 // checkUnlistedAndCounts checks that the sections that are in no free list are full. If no problem
 // has been found at all, it also compares c.found with the stored State.
-func (c *checker) compareCounts() {
+func (c *checker) checkUnlistedAndCounts() {
 	if c.stopped {
 		return
 	}

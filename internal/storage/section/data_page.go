@@ -30,9 +30,9 @@ func asDataPage(p []byte, no page.No) (dataPage, error) {
 }
 
 // initDataPage initializes p as an empty data page of the section whose header page is headerNo.
-func initDataPage(p []byte, no, header page.No) dataPage {
+func initDataPage(p []byte, no, headerNo page.No) dataPage {
 	page.Init(p, no, page.SectionData)
-	page.SetOwner(p, uint64(header))
+	page.SetOwner(p, uint64(headerNo))
 	d := dataPage(p)
 	d.clear()
 	return d

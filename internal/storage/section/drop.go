@@ -11,7 +11,7 @@ func Drop(pages Pages, state State) error {
 	s := New(pages, state)
 	return s.forEachSection(func(h headerPage) error {
 		for i := range h.createdCount() {
-			if err := s.dropRuns(h.dataPageNo(i)); err != nil {
+			if err := s.dropOverflowRuns(h.dataPageNo(i)); err != nil {
 				return err
 			}
 		}
@@ -20,7 +20,7 @@ func Drop(pages Pages, state State) error {
 }
 
 // dropOverflowRuns frees the overflow runs of the large rows in a data page.
-func (s *Sections) dropRuns(no page.No) error {
+func (s *Sections) dropOverflowRuns(no page.No) error {
 	if s.state.OverflowPages == 0 {
 		return nil // no overflow runs remain, so the page need not be read
 	}
@@ -30,7 +30,7 @@ func (s *Sections) dropRuns(no page.No) error {
 	}
 	for slot := range d.slotCount() {
 		if cell, stub, ok := d.cell(slot); ok && stub {
-			if _, err := s.freeRun(stubTarget(cell)); err != nil {
+			if _, err := s.freeOverflowRun(stubTarget(cell)); err != nil {
 				return err
 			}
 		}

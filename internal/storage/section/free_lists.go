@@ -15,7 +15,7 @@ func (s *Sections) ensureActivePage(n int) (dataPage, error) {
 	if d.fits(n) {
 		return s.pages.Copy(s.state.Active)
 	}
-	if err := s.retireActive(d); err != nil {
+	if err := s.deactivate(d); err != nil {
 		return nil, err
 	}
 	return s.activate(d.headerNo(), requiredLevel(n))
@@ -23,7 +23,7 @@ func (s *Sections) ensureActivePage(n int) (dataPage, error) {
 
 // deactivate records the free space level of d, the active page, in its section's header, and
 // leaves the sections without an active page.
-func (s *Sections) retireActive(d dataPage) error {
+func (s *Sections) deactivate(d dataPage) error {
 	h, i, err := s.findHeader(s.state.Active, d)
 	if err != nil {
 		return err
@@ -70,15 +70,15 @@ func (s *Sections) activateNew() (dataPage, error) {
 }
 
 // activateAt makes the i-th data page of a section the active page, creating it if necessary.
-func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
-	h, err := s.copyHeader(header)
+func (s *Sections) activateAt(headerNo page.No, i int) (dataPage, error) {
+	h, err := s.copyHeader(headerNo)
 	if err != nil {
 		return nil, err
 	}
 	no := h.dataPageNo(i)
 	s.state.Active = no
 	if i < h.createdCount() {
-		if err := s.setLevel(header, i, levelFull); err != nil {
+		if err := s.setLevel(headerNo, i, levelFull); err != nil {
 			return nil, err
 		}
 		p, err := s.pages.Copy(no)
@@ -93,7 +93,7 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	}
 	h.setCreatedCount(i + 1)
 	h.levels()[i] = levelFull
-	return initDataPage(p, no, header), s.updateFreeList(h)
+	return initDataPage(p, no, headerNo), s.updateFreeList(h)
 }
 
 // updateLevel records the free space level of data page no in its section's header, if the level
@@ -133,8 +133,8 @@ func (s *Sections) copyHeader(no page.No) (headerPage, error) {
 
 // setLevel records the level of the i-th data page in the section's header. It then frees the
 // section if it has no rows left, and otherwise moves it to the free list that it now belongs in.
-func (s *Sections) setLevel(header page.No, i int, level uint8) error {
-	h, err := s.copyHeader(header)
+func (s *Sections) setLevel(headerNo page.No, i int, level uint8) error {
+	h, err := s.copyHeader(headerNo)
 	if err != nil {
 		return err
 	}
@@ -209,11 +209,11 @@ func (s *Sections) freeSection(h headerPage) error {
 // of that list's links.
 func (s *Sections) link(h headerPage, head *page.No, nextLinkOff, prevLinkOff int) error {
 	if *head != 0 {
-		second, err := s.copyHeader(*head)
+		oldHead, err := s.copyHeader(*head)
 		if err != nil {
 			return err
 		}
-		second.setLink(prevLinkOff, h.no())
+		oldHead.setLink(prevLinkOff, h.no())
 	}
 	h.setLink(nextLinkOff, *head)
 	h.setLink(prevLinkOff, 0)

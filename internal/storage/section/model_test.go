@@ -57,10 +57,10 @@ func TestSections_MatchMap(t *testing.T) {
 			must(t, sections.Delete(id))
 			delete(model, id)
 			var noRow *section.NoRowError
-			var freed *section.CorruptError
+			var corrupt *section.CorruptError
 			if _, err := sections.Get(id); err == nil {
 				t.Fatalf("Get(%v) succeeded after Delete, want an error", id)
-			} else if pages.committed[id.Page()] != nil && !errors.As(err, &noRow) && !errors.As(err, &freed) {
+			} else if pages.committed[id.Page()] != nil && !errors.As(err, &noRow) && !errors.As(err, &corrupt) {
 				t.Fatalf("Get of deleted row %v = %v, want *NoRowError or *CorruptError", id, err)
 			}
 		}

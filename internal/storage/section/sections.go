@@ -72,7 +72,7 @@ func (s *Sections) rowBuffer(d dataPage, slot int, cell []byte, n int) ([]byte, 
 	if n <= CellBytesMax {
 		return cell, nil
 	}
-	no, run, err := s.newRun(d.headerNo(), n)
+	no, run, err := s.newOverflowRun(d.headerNo(), n)
 	if err != nil {
 		return nil, err
 	}
@@ -83,26 +83,26 @@ func (s *Sections) rowBuffer(d dataPage, slot int, cell []byte, n int) ([]byte, 
 
 // newOverflowRun allocates the overflow run for a row of n bytes in the section whose header page
 // is headerNo.
-func (s *Sections) newRun(header page.No, n int) (page.No, []byte, error) {
-	no, run, err := s.pages.Alloc(page.RunPages(n))
+func (s *Sections) newOverflowRun(headerNo page.No, n int) (page.No, []byte, error) {
+	no, run, err := s.pages.Alloc(page.RunLenForValue(n))
 	if err != nil {
 		return 0, nil, err
 	}
 	page.Init(run, no, page.Overflow)
-	page.SetOwner(run, uint64(header))
+	page.SetOwner(run, uint64(headerNo))
 	page.SetOverflowBytes(run, n)
-	s.state.OverflowPages += uint64(page.RunPages(n))
+	s.state.OverflowPages += uint64(page.RunLenForValue(n))
 	return no, run, nil
 }
 
 // freeOverflowRun frees the overflow run that a stub points to, and returns the length of its row.
-func (s *Sections) freeRun(no page.No) (int, error) {
-	run, err := readRun(s.pages, no)
+func (s *Sections) freeOverflowRun(no page.No) (int, error) {
+	run, err := readOverflowRun(s.pages, no)
 	if err != nil {
 		return 0, err
 	}
 	n := page.OverflowBytes(run)
-	s.state.OverflowPages -= uint64(page.RunPages(n))
+	s.state.OverflowPages -= uint64(page.RunLenForValue(n))
 	if mutation.Is(mutation.LeakRun) {
 		return n, nil
 	}
@@ -132,7 +132,7 @@ func (s *Sections) ReserveReplace(id RowID, n int) (RowID, []byte, error) {
 		return 0, nil, err
 	}
 	if stub && n > CellBytesMax {
-		buf, ok, err := s.rewriteRun(stubTarget(cell), n)
+		buf, ok, err := s.rewriteOverflowRun(stubTarget(cell), n)
 		if ok || err != nil {
 			return id, buf, err
 		}
@@ -150,9 +150,9 @@ func (s *Sections) ReserveReplace(id RowID, n int) (RowID, []byte, error) {
 
 // rewriteOverflowRun reuses a row's overflow run for a new row of n bytes, and returns the buffer.
 // ok is false if the new row needs a different number of pages.
-func (s *Sections) rewriteRun(no page.No, n int) (buf []byte, ok bool, err error) {
-	run, err := readRun(s.pages, no)
-	if err != nil || page.RunLen(run) != page.RunPages(n) {
+func (s *Sections) rewriteOverflowRun(no page.No, n int) (buf []byte, ok bool, err error) {
+	run, err := readOverflowRun(s.pages, no)
+	if err != nil || page.RunLen(run) != page.RunLenForValue(n) {
 		return nil, false, err
 	}
 	if run, err = s.pages.Copy(no); err != nil {
@@ -191,7 +191,7 @@ func (s *Sections) prepareRowChange(id RowID) (dataPage, int, error) {
 	}
 	n := len(cell)
 	if stub {
-		if n, err = s.freeRun(stubTarget(cell)); err != nil {
+		if n, err = s.freeOverflowRun(stubTarget(cell)); err != nil {
 			return nil, 0, err
 		}
 	}

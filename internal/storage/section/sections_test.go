@@ -96,7 +96,7 @@ func TestInsert_DoublesSectionSize(t *testing.T) {
 	}
 }
 
-func TestInsert_LongestCellsFillPages(t *testing.T) {
+func TestInsert_FitsExactlyTwoLargestCellsInPage(t *testing.T) {
 	f := newFixture(t)
 	first := f.insert(section.CellBytesMax)
 	second := f.insert(section.CellBytesMax)
@@ -172,7 +172,7 @@ func TestReplace_MovesWhenThePageIsFull(t *testing.T) {
 	}
 }
 
-func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
+func TestReplace_ChangesOnlyOverflowRunIfRowNeedsSameNumberOfPages(t *testing.T) {
 	f := newFixture(t)
 	id := f.insert(20_000)
 	f.pages.commit(t)
@@ -295,8 +295,8 @@ func TestSections_RejectsUnknownRowID(t *testing.T) {
 		t.Errorf("got %v, want *NoRowError", err)
 	}
 	var corrupt *section.CorruptError
-	header := section.RowID((id.Page() - 1) << 10)
-	if _, err := f.Get(header); !errors.As(err, &corrupt) || fault.Of(err) != fault.Corrupt {
+	idInHeaderPage := section.RowID((id.Page() - 1) << 10)
+	if _, err := f.Get(idInHeaderPage); !errors.As(err, &corrupt) || fault.Of(err) != fault.Corrupt {
 		t.Errorf("got %v, want *CorruptError", err)
 	}
 }
@@ -425,7 +425,7 @@ func FuzzPages(f *testing.F) {
 	f.Add(uint16(70), []byte{0xFF, 0xFF}, uint8(1))
 	f.Add(uint16(10), []byte{0, 0, 0, 0}, uint8(1))
 	f.Add(uint16(64), bytes.Repeat([]byte{9}, 100), uint8(0))
-	f.Fuzz(func(t *testing.T, off uint16, damage []byte, which uint8) {
+	f.Fuzz(func(t *testing.T, off uint16, damage []byte, pageChoice uint8) {
 		m := newMemPages()
 		s := section.New(m, section.State{})
 		var ids []section.RowID
@@ -433,7 +433,7 @@ func FuzzPages(f *testing.F) {
 			ids = append(ids, insert(t, s, newRow(i, 97*i*i)))
 		}
 		pageNos := []page.No{3, 4, 5, 11} // header, data page, data page, overflow run
-		p := m.changed[pageNos[int(which)%len(pageNos)]]
+		p := m.changed[pageNos[int(pageChoice)%len(pageNos)]]
 		copy(p[int(off)%len(p):], damage)
 		_ = collectProblems(s.View)
 		for _, err := range s.Rows() {

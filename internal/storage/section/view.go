@@ -48,7 +48,7 @@ func (v View) rowFromPage(p []byte, id RowID) ([]byte, error) {
 	if !stub {
 		return cell, nil
 	}
-	run, err := readRun(v.reader, stubTarget(cell))
+	run, err := readOverflowRun(v.reader, stubTarget(cell))
 	if err != nil {
 		return nil, err
 	}
@@ -84,15 +84,15 @@ func readHeaderPage(pages Reader, no page.No) (headerPage, error) {
 }
 
 // readOverflowRun returns the overflow run of a row.
-func readRun(pages Reader, no page.No) ([]byte, error) {
+func readOverflowRun(pages Reader, no page.No) ([]byte, error) {
 	p, err := pages.Page(no)
 	if err != nil {
 		return nil, err
 	}
-	return p, checkRun(p, no)
+	return p, checkOverflowRun(p, no)
 }
 
-func checkRun(p []byte, no page.No) error {
+func checkOverflowRun(p []byte, no page.No) error {
 	if len(p) < page.SizeBytes || page.KindOf(p) != page.Overflow || len(p) < page.HeaderBytes+page.OverflowBytes(p) {
 		return newCorruptError(no, "not the overflow run of a row")
 	}

@@ -97,13 +97,13 @@ func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
 func (w *Workload) change(tx *storage.WriteTx, random *rand.Rand) error {
 	switch n := random.IntN(100); {
 	case n < 30:
-		return w.putTree(tx, random)
+		return w.putTreeEntry(tx, random)
 	case n < 40:
-		return w.deleteTree(tx, random)
+		return w.deleteTreeEntry(tx, random)
 	case n < 55:
-		return w.putFixed(tx, random)
+		return w.putFixedEntry(tx, random)
 	case n < 62:
-		return w.deleteFixed(tx, random)
+		return w.deleteFixedEntry(tx, random)
 	case n < 85:
 		return w.putRow(tx, random)
 	case n < 97:
@@ -113,7 +113,7 @@ func (w *Workload) change(tx *storage.WriteTx, random *rand.Rand) error {
 	}
 }
 
-func (w *Workload) putTree(tx *storage.WriteTx, random *rand.Rand) error {
+func (w *Workload) putTreeEntry(tx *storage.WriteTx, random *rand.Rand) error {
 	key, value := fmt.Sprintf("key %03d", random.IntN(400)), randomText(random)
 	tree, err := tx.WriteTree(treeName)
 	if err != nil {
@@ -123,7 +123,7 @@ func (w *Workload) putTree(tx *storage.WriteTx, random *rand.Rand) error {
 	return tree.Put([]byte(key), []byte(value))
 }
 
-func (w *Workload) deleteTree(tx *storage.WriteTx, random *rand.Rand) error {
+func (w *Workload) deleteTreeEntry(tx *storage.WriteTx, random *rand.Rand) error {
 	tree, err := tx.WriteTree(treeName)
 	key, found := randomKey(w.tree, random)
 	if err != nil || !found {
@@ -133,7 +133,7 @@ func (w *Workload) deleteTree(tx *storage.WriteTx, random *rand.Rand) error {
 	return requireFound(tree.Delete([]byte(key)))
 }
 
-func (w *Workload) putFixed(tx *storage.WriteTx, random *rand.Rand) error {
+func (w *Workload) putFixedEntry(tx *storage.WriteTx, random *rand.Rand) error {
 	key, value := uint64(random.IntN(5000)), fmt.Sprintf("%012d", random.IntN(1e9))
 	fixed, err := tx.WriteFixedTree(fixedName, fixedBytes)
 	if err != nil {
@@ -143,7 +143,7 @@ func (w *Workload) putFixed(tx *storage.WriteTx, random *rand.Rand) error {
 	return fixed.Put(key, []byte(value))
 }
 
-func (w *Workload) deleteFixed(tx *storage.WriteTx, random *rand.Rand) error {
+func (w *Workload) deleteFixedEntry(tx *storage.WriteTx, random *rand.Rand) error {
 	fixed, err := tx.WriteFixedTree(fixedName, fixedBytes)
 	key, found := randomKey(w.fixed, random)
 	if err != nil || !found {

@@ -13,13 +13,13 @@ const countStride = 1024
 // CountPrefix counts the rows whose keys in the index start with prefix and are at least startKey,
 // which must not sort before prefix. It reads no rows. It stops once the count reaches limit, and
 // the result may then exceed limit by less than countStride.
-func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, limit int64) (int64, error) {
+func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, startKey []byte, limit int64) (int64, error) {
 	tree, ok := tx.Tree(t.mustFindIndex(index).tree)
 	if !ok {
 		return 0, nil
 	}
 	c := tree.Cursor()
-	if !c.Seek(from) || !bytes.HasPrefix(c.Key(), prefix) {
+	if !c.Seek(startKey) || !bytes.HasPrefix(c.Key(), prefix) {
 		return 0, c.Err()
 	}
 	n := int64(1)

@@ -16,33 +16,33 @@ import (
 // into pages. The sequence stops at the first error.
 //
 // In a write transaction, the table must not be modified during the iteration.
-func (t *Table) Ascend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from})
+func (t *Table) Ascend(tx storage.Tx, index string, startKey []byte) iter.Seq2[Row, error] {
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey})
 }
 
 // AscendPrefix is like Ascend, for the rows whose keys start with prefix.
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
 	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.Uint64, "table %q: prefix of a number in index %q", t.schema.Name, index)
-	return t.scan(tx, ix, scanSpec{from: prefix, prefix: prefix})
+	return t.scan(tx, ix, scanSpec{startKey: prefix, prefix: prefix})
 }
 
 // Descend is like Ascend in descending order. It starts with the last row whose key is at most
 // startKey, or with the last row if startKey is nil. In a non-unique index, it includes all rows
 // whose key equals startKey.
-func (t *Table) Descend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true})
+func (t *Table) Descend(tx storage.Tx, index string, startKey []byte) iter.Seq2[Row, error] {
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, descending: true})
 }
 
 // DescendPast is like Descend, but omits the first skipCount rows. It skips their index entries
 // without reading the rows.
-func (t *Table) DescendPast(tx storage.Tx, index string, from []byte, skip int) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true, skip: skip})
+func (t *Table) DescendPast(tx storage.Tx, index string, startKey []byte, skipCount int) iter.Seq2[Row, error] {
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, descending: true, skip: skipCount})
 }
 
 // scanSpec describes the range and direction of an index scan.
 type scanSpec struct {
-	from       []byte // nil starts at the first entry in scan order
+	startKey   []byte // nil starts at the first entry in scan order
 	prefix     []byte // required prefix of all keys; never set for a Uint64 index
 	descending bool
 	skip       int // number of entries to skip at the start
@@ -96,22 +96,22 @@ func (s *scanSpec) direction() int {
 // seek positions c on the first entry of the scan.
 func (s *scanSpec) seek(ix *index, c *btree.Cursor) bool {
 	switch {
-	case s.descending && s.from == nil:
+	case s.descending && s.startKey == nil:
 		return c.Last()
 	case s.descending:
 		return s.seekDescending(ix, c)
-	case len(s.from) == 0:
+	case len(s.startKey) == 0:
 		return c.First()
 	}
-	return c.Seek(s.from)
+	return c.Seek(s.startKey)
 }
 
 // seekDescending positions c on the last entry whose key is at most s.startKey.
 func (s *scanSpec) seekDescending(ix *index, c *btree.Cursor) bool {
-	last := s.from
+	last := s.startKey
 	if ix.allowsDuplicates() {
 		// Append a suffix that sorts after every row ID.
-		last = append(bytes.Clone(s.from), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
+		last = append(bytes.Clone(s.startKey), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 	}
 	if c.Seek(last) && bytes.Equal(c.Key(), last) {
 		return true
@@ -160,13 +160,13 @@ func (t *Table) scanFixed(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row
 
 // seekFixed positions c on the first entry of the scan.
 func (s *scanSpec) seekFixed(c *btree.FixedCursor) bool {
-	if s.from == nil {
+	if s.startKey == nil {
 		if s.descending {
 			return c.Last()
 		}
 		return c.First()
 	}
-	from := binary.BigEndian.Uint64(s.from)
+	from := binary.BigEndian.Uint64(s.startKey)
 	found := c.Seek(from)
 	if !s.descending || found && c.Key() == from {
 		return found

@@ -21,14 +21,14 @@ type Sequence struct {
 }
 
 // Sequence returns a Sequence of the rows whose keys in a Uint64 index are at least startKey.
-func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, err error) {
+func (t *Table) Sequence(tx storage.Tx, index string, startKey uint64) (s Sequence, err error) {
 	s.table, s.index = t, t.mustFindIndex(index)
 	tree, ok := tx.FixedTree(s.index.tree)
 	if !ok {
 		return s, nil
 	}
 	s.rows, s.cursor = t.sections(tx), tree.Cursor()
-	s.cursor.Seek(from)
+	s.cursor.Seek(startKey)
 	return s, s.cursor.Err()
 }
 
@@ -43,7 +43,7 @@ func (s *Sequence) Peek() (key uint64, ok bool) {
 // Take yields the remaining rows whose keys are at most lastKey, together with their keys. The key
 // that accompanies an error has no meaning. Take returns false if yield returned false, or after it
 // has yielded an error. The Sequence must not be used after that.
-func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) bool) (more bool) {
+func (s *Sequence) Take(lastKey uint64, yield func(key uint64, row Row, err error) bool) (more bool) {
 	var keys [section.BatchMax]uint64 // keys of the batch being yielded
 	i := 0
 	more = true
@@ -53,7 +53,7 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 		return more
 	}
 	s.table.yieldRows(s.rows, yieldWithKey, func(ids []section.RowID) (n int, err error) {
-		for i = 0; n < len(ids) && s.cursor.Valid() && s.cursor.Key() <= last; s.cursor.Next() {
+		for i = 0; n < len(ids) && s.cursor.Valid() && s.cursor.Key() <= lastKey; s.cursor.Next() {
 			value := s.cursor.Value()
 			if len(value) != rowIDBytes {
 				return n, s.table.badRowIDError(s.index, binary.BigEndian.AppendUint64(nil, s.cursor.Key()))
@@ -68,13 +68,13 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 
 // CountFrom counts the rows whose keys in a Uint64 index are at least startKey. It reads only the
 // index, about one page per few hundred rows.
-func (t *Table) CountFrom(tx storage.Tx, index string, from uint64) (int64, error) {
+func (t *Table) CountFrom(tx storage.Tx, index string, startKey uint64) (int64, error) {
 	tree, ok := tx.FixedTree(t.mustFindIndex(index).tree)
 	if !ok {
 		return 0, nil
 	}
 	c := tree.Cursor()
-	c.Seek(from)
+	c.Seek(startKey)
 	n := c.CountRemaining()
 	return int64(n), c.Err()
 }

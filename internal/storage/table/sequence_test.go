@@ -21,13 +21,13 @@ func TestSequence_MatchesAscend(t *testing.T) {
 		numbers := rapid.SliceOfNDistinct(rapid.Uint64Range(0, 400), 0, 300, rapid.ID).Draw(t, "numbers")
 		e.MustUpdate(t, func(tx *storage.WriteTx) error {
 			for _, n := range numbers {
-				must(t, rows.Put(tx, person{key: string(binary.BigEndian.AppendUint64(nil, n)), number: n, town: "a", name: string(number(n))}.fields()))
+				must(t, rows.Put(tx, person{key: string(binary.BigEndian.AppendUint64(nil, n)), number: n, town: "a", name: string(encodeNumber(n))}.fields()))
 			}
 			return nil
 		})
 		e.MustView(t, func(tx storage.Tx) {
 			from := rapid.Uint64Range(0, 450).Draw(t, "from")
-			want, err := collect(rows.Ascend(tx, byNumber, number(from)))
+			want, err := collect(rows.Ascend(tx, byNumber, encodeNumber(from)))
 			must(t, err)
 			if n, err := rows.CountFrom(tx, byNumber, from); int(n) != len(want) || err != nil {
 				t.Fatalf("counted %d, want %d; %v", n, len(want), err)

@@ -91,8 +91,8 @@ func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 	w := t.startWrite(tx)
 	w.key = key
 	w.findOld()
-	w.deleteIndexes()
-	w.deletePrimary()
+	w.deleteSecondaryEntries()
+	w.deletePrimaryEntry()
 	w.deleteRow()
 	return w.rowExists, w.finish()
 }
@@ -240,8 +240,8 @@ func (w *writeOp) copyKey(ix *index, row *Row) []byte {
 func (w *writeOp) store() {
 	w.checkUnique()
 	w.putRow()
-	w.putPrimary()
-	w.putIndexes()
+	w.putPrimaryEntry()
+	w.putSecondaryEntries()
 }
 
 // checkUnique fails the write if another row has the same key in a unique index.
@@ -280,7 +280,7 @@ func (w *writeOp) putRow() {
 
 // putPrimaryEntry points the primary key at the new row, unless that row has kept the ID of the row
 // that it replaced.
-func (w *writeOp) putPrimary() {
+func (w *writeOp) putPrimaryEntry() {
 	if w.err == nil && !(w.rowExists && w.id == w.oldID) {
 		w.err = w.primary.Put(w.key, w.idBytes[:])
 	}
@@ -289,7 +289,7 @@ func (w *writeOp) putPrimary() {
 // putSecondaryEntries updates every secondary index from the old row to the new one. If the row has
 // moved but kept its key, the entry of a unique index is simply overwritten. A non-unique index has
 // the row ID in its key, so the old entry must be removed.
-func (w *writeOp) putIndexes() {
+func (w *writeOp) putSecondaryEntries() {
 	for i := range w.trees {
 		ix, tree := &w.table.indexes[i], &w.trees[i]
 		sameKey := w.rowExists && bytes.Equal(tree.key, tree.oldKey)
@@ -347,7 +347,7 @@ func (w *writeOp) keyWithRowID(key []byte, id section.RowID) []byte {
 	return w.keyBuf[start:]
 }
 
-func (w *writeOp) deleteIndexes() {
+func (w *writeOp) deleteSecondaryEntries() {
 	if !w.rowExists {
 		return
 	}
@@ -356,7 +356,7 @@ func (w *writeOp) deleteIndexes() {
 	}
 }
 
-func (w *writeOp) deletePrimary() {
+func (w *writeOp) deletePrimaryEntry() {
 	if w.err == nil && w.rowExists {
 		_, w.err = w.primary.Delete(w.key)
 	}

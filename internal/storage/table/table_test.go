@@ -53,10 +53,10 @@ func newPeople() *table.Table {
 }
 
 func (p person) fields() [][]byte {
-	return [][]byte{[]byte(p.key), number(p.number), []byte(p.town), []byte(p.name), []byte(p.body)}
+	return [][]byte{[]byte(p.key), encodeNumber(p.number), []byte(p.town), []byte(p.name), []byte(p.body)}
 }
 
-func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 func decodePerson(r table.Row) person {
 	return person{
@@ -67,7 +67,7 @@ func decodePerson(r table.Row) person {
 
 // indexKey returns p's key in an index, without the row ID suffix.
 func (p person) indexKey(index string) string {
-	return map[string]string{byKey: p.key, byNumber: string(number(p.number)), byTown: p.town, byName: p.town + p.name}[index]
+	return map[string]string{byKey: p.key, byNumber: string(encodeNumber(p.number)), byTown: p.town, byName: p.town + p.name}[index]
 }
 
 // peopleFixture is the table under test, its environment, and a model of its expected contents.
@@ -218,12 +218,12 @@ func (f *peopleFixture) wantLookups(t *rapid.T, tx storage.Tx) {
 // or three of the longer bodies, so rows have to move when they grow, and the longest body needs an
 // overflow run.
 func drawPerson(t *rapid.T) person {
-	letter := rapid.SampledFrom([]string{"a", "b", "ba", "c", "\x00", "zz"})
+	fragment := rapid.SampledFrom([]string{"a", "b", "ba", "c", "\x00", "zz"})
 	return person{
-		key:    letter.Draw(t, "key") + letter.Draw(t, "key 2"),
+		key:    fragment.Draw(t, "key") + fragment.Draw(t, "key 2"),
 		number: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 1 << 40, 1<<64 - 1}).Draw(t, "number"),
 		town:   rapid.SampledFrom([]string{"aa", "ab", "b\x00", "\xff\xff"}).Draw(t, "town"),
-		name:   letter.Draw(t, "name"),
+		name:   fragment.Draw(t, "name"),
 		body:   strings.Repeat("x", rapid.SampledFrom([]int{0, 1, 30, 700, 2500, 3500, 9000}).Draw(t, "bytes")),
 	}
 }
@@ -456,15 +456,15 @@ func TestPut_RejectsDuplicatesWhenUniquenessIsImplied(t *testing.T) {
 			Name: "people", Kind: 77, Fields: 3, Primary: table.Index{Name: "key", Fields: []int{0}}, Indexes: []table.Index{first, second},
 		})
 		storagetest.NewEnv(t).MustUpdate(t, func(tx *storage.WriteTx) error {
-			if err := people.Put(tx, [][]byte{[]byte("a"), number(1), []byte("x")}); err != nil {
+			if err := people.Put(tx, [][]byte{[]byte("a"), encodeNumber(1), []byte("x")}); err != nil {
 				return err
 			}
-			err := people.Put(tx, [][]byte{[]byte("b"), number(1), []byte("x")})
+			err := people.Put(tx, [][]byte{[]byte("b"), encodeNumber(1), []byte("x")})
 			var duplicate *table.DuplicateKeyError
 			if !errors.As(err, &duplicate) || duplicate.Index != first.Name {
 				t.Errorf("got error %v, want a duplicate key in %q", err, first.Name)
 			}
-			return people.Put(tx, [][]byte{[]byte("a"), number(1), []byte("x")})
+			return people.Put(tx, [][]byte{[]byte("a"), encodeNumber(1), []byte("x")})
 		})
 	}
 	wantDuplicate(table.Index{Name: "number", Fields: []int{1}, Uint64: true}, table.Index{Name: "both", Fields: []int{2, 1}, Unique: true})

@@ -22,11 +22,11 @@ import (
 // Walk panics if the index is not unique: it resumes from a key after each renewal, and could not
 // resume between two rows with the same key. The sequence stops at the first error, which is a
 // *storage.ClosedError if the environment is closed.
-func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
+func (t *Table) Walk(tx *storage.ReadTx, index string, startKey []byte) iter.Seq2[Row, error] {
 	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the non-unique index %q", t.schema.Name, index)
 	return func(yield func(Row, error) bool) {
-		for next := from; ; {
+		for next := startKey; ; {
 			segment := walkSegment{table: t, index: ix, yield: yield}
 			if !segment.walk(tx, next) || !segment.advanceKey() {
 				return
@@ -35,24 +35,24 @@ func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Ro
 				yield(Row{}, err)
 				return
 			}
-			next = segment.next
+			next = segment.resumeKey
 		}
 	}
 }
 
 // walkSegment is the part of a Walk between two renewals of the transaction.
 type walkSegment struct {
-	table *Table
-	index *index
-	yield func(Row, error) bool
-	bytes int64  // total size of the rows read
-	next  []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
+	table     *Table
+	index     *index
+	yield     func(Row, error) bool
+	bytes     int64  // total size of the rows read
+	resumeKey []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
 // walk yields rows until their total size reaches tx.PulseBytes, or until the pages that tx holds
 // in memory (tx.PinnedBytes) do. It returns false if the whole Walk is finished.
-func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
-	for row, err := range s.table.Ascend(tx, s.index.Name, from) {
+func (s *walkSegment) walk(tx *storage.ReadTx, startKey []byte) (more bool) {
+	for row, err := range s.table.Ascend(tx, s.index.Name, startKey) {
 		if err != nil {
 			s.yield(row, err)
 			return false
@@ -60,7 +60,7 @@ func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 		s.bytes += int64(len(row.Bytes()))
 		exhausted := s.bytes >= tx.PulseBytes() || tx.PinnedBytes() >= tx.PulseBytes()
 		if exhausted {
-			s.next = s.index.appendKey(nil, &row)
+			s.resumeKey = s.index.appendKey(nil, &row)
 		}
 		if !s.yield(row, nil) {
 			return false
@@ -76,10 +76,10 @@ func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 // if there is none.
 func (s *walkSegment) advanceKey() bool {
 	if !s.index.Uint64 {
-		s.next = append(s.next, 0)
+		s.resumeKey = append(s.resumeKey, 0)
 		return true
 	}
-	key := binary.BigEndian.Uint64(s.next)
-	binary.BigEndian.PutUint64(s.next, key+1)
+	key := binary.BigEndian.Uint64(s.resumeKey)
+	binary.BigEndian.PutUint64(s.resumeKey, key+1)
 	return key < math.MaxUint64
 }

@@ -29,7 +29,7 @@ func openWithPulseBytes(t rapid.TB, pulseBytes int64) *storagetest.Env {
 }
 
 // putWalkRow commits a row of newWalkTable with the given name and number, and a body of 100 bytes.
-func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string, number uint64) {
+func putWalkRow(t rapid.TB, env *storagetest.Env, rows *table.Table, name string, number uint64) {
 	t.Helper()
 	env.MustUpdate(t, func(tx *storage.WriteTx) error {
 		return rows.Put(tx, [][]byte{[]byte(name), binary.BigEndian.AppendUint64(nil, number), make([]byte, 100)})
@@ -46,10 +46,10 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 		unseen := map[string]bool{}
 		for i := range rapid.IntRange(0, 60).Draw(t, "rows") {
 			name := fmt.Sprintf("%03d", i*10)
-			putNumber(t, env, rows, name, uint64(i*10))
+			putWalkRow(t, env, rows, name, uint64(i*10))
 			unseen[name] = true
 		}
-		putNumber(t, env, rows, "last", ^uint64(0))
+		putWalkRow(t, env, rows, "last", ^uint64(0))
 		unseen["last"] = true
 		index := rapid.SampledFrom([]string{"", "number"}).Draw(t, "index")
 		tx, err := env.Read()
@@ -73,7 +73,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 				if n%10 == 0 {
 					continue // the initial rows, whose numbers are multiples of 10, must stay unchanged
 				}
-				putNumber(t, env, rows, fmt.Sprintf("%03d", n), uint64(n))
+				putWalkRow(t, env, rows, fmt.Sprintf("%03d", n), uint64(n))
 			}
 		}
 		if len(unseen) > 0 {
@@ -92,7 +92,7 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 	for pulse, wantRenewed := range map[int64]bool{1 << 10: true, 1 << 30: false} {
 		env, rows := openWithPulseBytes(t, pulse), newWalkTable()
 		for i := range 200 {
-			putNumber(t, env, rows, fmt.Sprintf("%03d", i), uint64(i))
+			putWalkRow(t, env, rows, fmt.Sprintf("%03d", i), uint64(i))
 		}
 		tx, err := env.Read()
 		if err != nil {
@@ -103,7 +103,7 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			putNumber(t, env, rows, string(row.Field(0)), uint64(n)+1000)
+			putWalkRow(t, env, rows, string(row.Field(0)), uint64(n)+1000)
 			if n++; n == 100 {
 				break
 			}
@@ -123,8 +123,8 @@ func TestWalk_ResumesAfterLongestKey(t *testing.T) {
 	env, rows := openWithPulseBytes(t, 1), newWalkTable()
 	defer env.MustClose(t)
 	long := string(make([]byte, table.KeyBytesMax))
-	putNumber(t, env, rows, long, 1)
-	putNumber(t, env, rows, "z", 2)
+	putWalkRow(t, env, rows, long, 1)
+	putWalkRow(t, env, rows, "z", 2)
 	tx, err := env.Read()
 	if err != nil {
 		t.Fatal(err)

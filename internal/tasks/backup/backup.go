@@ -32,13 +32,13 @@ func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress))
 		return Result{}, err
 	}
 	defer r.runMu.unlock()
-	return (&backupRun{Runner: r, full: full, onProgress: progress}).backUp(ctx, r.destinations)
+	return (&backupRun{Runner: r, fullRequested: full, onProgress: progress}).backUp(ctx, r.destinations)
 }
 
 // backupRun holds the state of one backup of the task, across all its targets.
 type backupRun struct {
 	*Runner
-	full bool
+	fullRequested bool
 	// forceSnapshot makes an incremental backup write a snapshot even if the log would suffice or
 	// nothing has changed.
 	forceSnapshot bool
@@ -129,11 +129,11 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 		if up.targetListing, err = r.Runner.listTarget(ctx, up.destination, timeline); err != nil {
 			return err
 		}
-		conflicting := r.contradictsDatabase(up.targetListing)
+		diverges := r.contradictsDatabase(up.targetListing)
 		if err = r.checkOpen(); err == nil && !shipping {
-			conflicting, err = r.hasDiverged(ctx, up.destination, up.targetListing)
+			diverges, err = r.hasDiverged(ctx, up.destination, up.targetListing)
 		}
-		if conflicting && err == nil {
+		if diverges && err == nil {
 			diverged.Store(true)
 		}
 		return err
@@ -162,7 +162,7 @@ func (r *backupRun) readEtag(uploads []*targetUpload) {
 // incremental. An incremental snapshot writes no files if nothing has changed or the shipped log
 // suffices, unless r.forceSnapshot is set.
 func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
-	if up.parent = up.head(); r.full || up.parent == nil || !r.lockSuffices(up.parent.KeepUntil) {
+	if up.parent = up.head(); r.fullRequested || up.parent == nil || !r.lockSuffices(up.parent.KeepUntil) {
 		up.parent = nil
 	}
 	if up.draft = r.resumableDraft(up); up.draft != nil && up.draft.Manifest.Full() {
@@ -199,7 +199,7 @@ func (r *backupRun) newSummary(m *archive.Manifest, method Method) Summary {
 // isUnchanged reports whether the parent backup of up already contains the last commit and the
 // current cluster data.
 func (r *backupRun) isUnchanged(up *targetUpload) bool {
-	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.hasClusterData(up)
+	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.parentHasCurrentClusterData(up)
 }
 
 // samePoint reports whether a and b are the same commit. It ignores their times.
@@ -320,7 +320,7 @@ func (r *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload)
 // beginStage resets the progress for a new stage, and reports it. Progress.Full carries over from
 // the previous stage; until the methods are chosen, it shows whether a full backup was requested.
 func (r *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
-	r.progress = Progress{Stage: stage, Full: r.progress.Full || r.full && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
+	r.progress = Progress{Stage: stage, Full: r.progress.Full || r.fullRequested && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
 	r.reportProgress(0)
 }
 

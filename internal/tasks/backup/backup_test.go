@@ -96,7 +96,7 @@ func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 // Commits, flushes and syncs happen between the files of a snapshot, enough of them to require
 // further rounds.
 func TestBackup_IsConsistentUnderLoad(t *testing.T) {
-	rounds := 0
+	highestRound := 0
 	for seed := range uint64(iterations(t, "ROOKERY_BACKUP_LOADS", 1, 8)) {
 		withFixture(t, seed, 1, func(f *fixture) {
 			if f.encrypted = seed%2 == 1; f.encrypted {
@@ -111,7 +111,7 @@ func TestBackup_IsConsistentUnderLoad(t *testing.T) {
 				done := make(chan struct{})
 				go func() {
 					defer close(done)
-					result, err = f.runner.Backup(f.t.Context(), full, func(p Progress) { rounds = max(rounds, p.Round) })
+					result, err = f.runner.Backup(f.t.Context(), full, func(p Progress) { highestRound = max(highestRound, p.Round) })
 				}()
 				for remaining := 12; remaining > 0; remaining-- {
 					f.change(1)
@@ -130,7 +130,7 @@ func TestBackup_IsConsistentUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	if rounds < 2 {
+	if highestRound < 2 {
 		t.Errorf("no snapshot took a second round")
 	}
 }

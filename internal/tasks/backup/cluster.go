@@ -46,7 +46,7 @@ func (r *Runner) lastClusterTx() (uint64, error) {
 // captured cluster data would then lack the transaction's compare-exchange values. A database that
 // has no other replica need not wait. If no majority responds, the backup continues, and a restore
 // reports what is missing.
-func (r *Runner) awaitClusterLog(ctx context.Context) {
+func (r *Runner) awaitRaftLog(ctx context.Context) {
 	if record, ok := r.databaseRecord(); !ok || len(record.Topology.Nodes()) == 1 && len(record.Topology.Leaving) == 0 {
 		return
 	}
@@ -83,7 +83,7 @@ func (r *Runner) recordChanges() *values.Recorder {
 
 // parentHasCurrentClusterData reports whether the parent backup of up is known to contain the
 // current cluster data. That can be known only for a base backup that this Runner wrote.
-func (r *Runner) hasClusterData(up *targetUpload) bool {
+func (r *Runner) parentHasCurrentClusterData(up *targetUpload) bool {
 	if r.opts.Cluster == nil {
 		return true
 	}
@@ -111,7 +111,7 @@ func (r *Runner) captureClusterData(ctx context.Context, lastClusterTx uint64) (
 	if r.opts.Cluster == nil {
 		return nil, nil
 	}
-	r.awaitClusterLog(ctx)
+	r.awaitRaftLog(ctx)
 	c := &clusterCapture{spool: &spool{runner: r}}
 	w := archive.NewStreamWriter(c.spool, r.packing)
 	if c.mark, err = clusterdata.Capture(r.clusterSource(), nil, lastClusterTx, w); err == nil {
@@ -189,7 +189,7 @@ func (s *shipper) sendClusterData(ctx context.Context) error {
 	last := s.runner.env.LastCommit().Tx
 	err := s.uploadPendingClusterData(ctx) // retry a file whose upload failed earlier
 	if err == nil {
-		s.runner.awaitClusterLog(ctx)
+		s.runner.awaitRaftLog(ctx)
 		s.clusterErr = s.packClusterData()
 		err = s.uploadPendingClusterData(ctx)
 	}

@@ -48,11 +48,11 @@ func allPagesSince(p storage.LogPoint) []pageRange { return []pageRange{{End: no
 // remainingRanges returns the ranges that remain to be copied after an export of the commit
 // exportStart has copied the selected pages below nextPage. Those pages need to be copied again
 // only if they were written after exportStart.
-func remainingRanges(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pageRange {
-	for len(ranges) > 0 && ranges[0].End <= end {
+func remainingRanges(ranges []pageRange, exportStart storage.LogPoint, nextPage storage.PageNo) []pageRange {
+	for len(ranges) > 0 && ranges[0].End <= nextPage {
 		ranges = ranges[1:]
 	}
-	return append([]pageRange{{End: end, Since: start}}, ranges...)
+	return append([]pageRange{{End: nextPage, Since: exportStart}}, ranges...)
 }
 
 // canResume reports whether the copy is of the named environment, and env's history includes all

@@ -27,13 +27,13 @@ type faultInjector struct {
 	// coverage counts how often each interesting situation occurred, by name.
 	coverage map[string]int
 
-	mu            sync.Mutex // guards the fields below
-	faultRand     *rand.Rand
-	faults        []targettest.Fault
-	faultPercent  int
-	callsUntilCut int // calls to the targets that remain before the power cut; negative means never
-	image         *crashImage
-	damaged       bool // Flip or Shorten was injected, so a target may have stored wrong bytes
+	mu                  sync.Mutex // guards the fields below
+	faultRand           *rand.Rand
+	faults              []targettest.Fault
+	faultPercent        int
+	callsUntilCut       int // calls to the targets that remain before the power cut; negative means never
+	image               *crashImage
+	mayHaveCorruptFiles bool // Flip or Shorten was injected, so a target may have stored wrong bytes
 }
 
 // crashImage is the node's disk and its targets after a power cut, and the status that the node had
@@ -62,7 +62,7 @@ func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 		c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && fi.faultRand.IntN(2) == 0 {
 		return targettest.None
 	}
-	fi.damaged = fi.damaged || f == targettest.Flip || f == targettest.Shorten
+	fi.mayHaveCorruptFiles = fi.mayHaveCorruptFiles || f == targettest.Flip || f == targettest.Shorten
 	return f
 }
 
@@ -199,7 +199,7 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 	span := points.Spans[fi.rng.IntN(len(points.Spans))]
 	request := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(fi.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
 	r, err := fi.tryRestore(target, request)
-	if isErrorType[*archive.DamagedError](err) && fi.damaged { // a listing cannot detect corrupt content
+	if isErrorType[*archive.DamagedError](err) && fi.mayHaveCorruptFiles { // a listing cannot detect corrupt content
 		return
 	}
 	if err != nil || r.point.Tx != request.Tx {
@@ -222,7 +222,7 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 			if f.rng.IntN(2) == 0 {
 				injector.faults = append(injector.faults, targettest.Flip, targettest.Shorten)
 			}
-			injector.configure()
+			injector.randomizeSettings()
 			for range 2 {
 				injector.runUntilPowerCut()
 			}
@@ -260,7 +260,7 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	}
 }
 
-func (fi *faultInjector) configure() {
+func (fi *faultInjector) randomizeSettings() {
 	fi.config.Continuous = fi.rng.IntN(3) > 0
 	fi.storage.HeldLogBytesMax = []int64{128 << 10, 0}[fi.rng.IntN(2)]
 	fi.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[fi.rng.IntN(2)]

@@ -264,7 +264,7 @@ func (f *fixture) wantNewest() {
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
 func (f *fixture) wantClusterData(target *targettest.Memory) {
 	f.t.Helper()
-	b := restore.Backup{Target: target.Clone(), Key: f.config.Key}
+	b := restore.Location{Target: target.Clone(), Key: f.config.Key}
 	p, err := plan.Find(f.catalog(target), plan.Request{})
 	must(f.t, err)
 	var got clusterdata.Data

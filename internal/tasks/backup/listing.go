@@ -136,28 +136,28 @@ func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	for _, f := range log.Faults {
 		wrongSize[f.Name] = true
 	}
-	span, endTime := &l.log, time.Time{}
+	intact, endTime := &l.log, time.Time{}
 	for i, f := range log.Files {
 		_, isDamaged := slices.BinarySearch(damaged, f.Name)
 		switch {
 		case isDamaged || wrongSize[f.Name]:
-			span.after, span.gap = max(span.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: reasonLogDamaged}
+			intact.after, intact.gap = max(intact.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: reasonLogDamaged}
 		case i == 0:
-			span.after = f.First - 1
-		case f.First > span.end+1:
-			span.after, span.gap = f.First-1, &Gap{AfterTx: span.end, From: endTime, Reason: reasonLogMissing}
+			intact.after = f.First - 1
+		case f.First > intact.end+1:
+			intact.after, intact.gap = f.First-1, &Gap{AfterTx: intact.end, From: endTime, Reason: reasonLogMissing}
 			if f.AfterGap {
-				span.gap.Reason = reasonJournalsGone
+				intact.gap.Reason = reasonJournalsGone
 			}
 		}
-		if !isDamaged && !wrongSize[f.Name] && (span.last == nil || f.Last > span.last.Last) {
-			span.last = &log.Files[i]
+		if !isDamaged && !wrongSize[f.Name] && (intact.last == nil || f.Last > intact.last.Last) {
+			intact.last = &log.Files[i]
 		}
-		if f.Last > span.end {
-			span.end, endTime = f.Last, f.Time
+		if f.Last > intact.end {
+			intact.end, endTime = f.Last, f.Time
 		}
 		if l.newest != nil && l.newest.Documents != nil && f.Last > l.newest.Documents.End.Tx {
-			span.bytes += f.Size
+			intact.bytes += f.Size
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (l *logicalBackup) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if result.Unchanged && l.hasClusterData(l.uploads[0]) {
+	if result.Unchanged && l.parentHasCurrentClusterData(l.uploads[0]) {
 		for _, up := range l.uploads {
 			l.finishWithoutFiles(up, MethodUnchanged)
 		}

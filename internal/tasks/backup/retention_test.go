@@ -53,7 +53,7 @@ func TestRetention_LeavesCopiesAlone(t *testing.T) {
 // not keep retention from deleting the log that was written with the new key. Nor may retention
 // mistake the earlier files for an unfinished backup, which it would delete after
 // plan.UnfinishedAgeMax.
-func TestRetention_TrimsLogDespiteBackupsWithOlderKey(t *testing.T) {
+func TestRetention_KeepsFilesOfEarlierKeyButStillTrimsLog(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 7, 1, func(f *fixture) {
 		f.config.Retention, f.config.Continuous, f.config.Key = plan.Rule{MinimumChains: 1}, true, testKey()

@@ -70,7 +70,7 @@ func New(opts Options, config Config) *Runner {
 	}
 	r.loadState()
 	r.removeSpools()
-	if err := releaseLogs(r.env, func(hold string) bool { return r.isObsoleteHold(hold, config.Continuous) }); err != nil {
+	if err := releaseLogHolds(r.env, func(hold string) bool { return r.isObsoleteHold(hold, config.Continuous) }); err != nil {
 		opts.Logger.Warn("cannot release journals that a backup task no longer needs", "err", err)
 	}
 	return r
@@ -118,11 +118,11 @@ func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep f
 		task, ok := parseTaskID(name)
 		return ok && !keep(task)
 	}
-	return errors.Join(releaseLogs(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
+	return errors.Join(releaseLogHolds(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
 }
 
 // releaseLogHolds releases the holds on env's journals for whose names unwanted returns true.
-func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) {
+func releaseLogHolds(env *storage.Env, unwanted func(hold string) bool) (err error) {
 	for _, hold := range env.LogHolds() {
 		if unwanted(hold) {
 			err = errors.Join(err, env.ReleaseLog(hold))

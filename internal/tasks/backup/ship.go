@@ -158,10 +158,10 @@ func (r *Runner) isShipping(d *destination, timeline *archive.Timeline) bool {
 // the target. It records that the given commit of the timeline can be restored, and that it was
 // still the last commit at the time safeAt, so that everything written before that time can be
 // restored. It never moves either value back. The caller holds Runner.mu.
-func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
-	if state := d.state; p.Tx >= state.Safe.Tx {
-		if state.Safe = p; at.After(state.SafeAt) {
-			state.SafeAt = at
+func (d *destination) advanceSafePoint(commit storage.LogPoint, safeAt time.Time) {
+	if state := d.state; commit.Tx >= state.Safe.Tx {
+		if state.Safe = commit; safeAt.After(state.SafeAt) {
+			state.SafeAt = safeAt
 		}
 	}
 }

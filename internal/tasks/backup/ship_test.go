@@ -44,10 +44,10 @@ func (f *fixture) wantProtected() {
 }
 
 // wantBackupCount checks that the target with the given index has want backups, of any task.
-func (f *fixture) wantBackupCount(i, n int) {
+func (f *fixture) wantBackupCount(targetIndex, want int) {
 	f.t.Helper()
-	if got := len(f.catalog(f.targets[i]).Backups); got != n {
-		f.t.Fatalf("target %d has %d backups, want %d", i, got, n)
+	if got := len(f.catalog(f.targets[targetIndex]).Backups); got != want {
+		f.t.Fatalf("target %d has %d backups, want %d", targetIndex, got, want)
 	}
 }
 
@@ -55,8 +55,8 @@ func (f *fixture) wantBackupCount(i, n int) {
 // them, and then restores each moment: three in four by time, and the others by transaction. Odd
 // seeds encrypt the backups, and every fourth seed also encrypts the database.
 func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
-	points := iterations(t, "ROOKERY_BACKUP_POINTS", 4, 200)
-	for seed := uint64(0); points > 0; seed, points = seed+1, points-50 {
+	remainingPoints := iterations(t, "ROOKERY_BACKUP_POINTS", 4, 200)
+	for seed := uint64(0); remainingPoints > 0; seed, remainingPoints = seed+1, remainingPoints-50 {
 		withFixture(t, seed, 1, func(f *fixture) {
 			if f.encrypted = seed%4 == 3; seed%2 == 1 {
 				f.config.Key = testKey()
@@ -68,7 +68,7 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 				point storage.LogPoint
 			}
 			var moments []moment
-			for range min(points, 50) {
+			for range min(remainingPoints, 50) {
 				f.change(1 + f.rng.IntN(2))
 				f.wait(time.Duration(1+f.rng.IntN(3000)) * time.Millisecond)
 				moments = append(moments, moment{time.Now(), f.recordState()})
@@ -90,8 +90,8 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 				f.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", f.status(0).Log.Gaps)
 			}
 			for i, m := range moments {
-				if want := (plan.Request{Time: m.at}); i%4 != 3 {
-					f.wantPoint(f.targets[0], want, m.point)
+				if byTime := (plan.Request{Time: m.at}); i%4 != 3 {
+					f.wantPoint(f.targets[0], byTime, m.point)
 				} else {
 					f.wantPoint(f.targets[0], plan.Request{Tx: m.point.Tx}, m.point)
 				}
@@ -134,9 +134,9 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			f.startShipping()
 			f.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
 			f.wait(time.Hour)
-			middle := f.change(5)
+			duringOutage := f.change(5)
 			f.wait(5 * time.Minute)
-			f.wantPoint(f.targets[1], plan.Request{}, middle)
+			f.wantPoint(f.targets[1], plan.Request{}, duringOutage)
 			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
 				s.HeldBytes == 0 || f.status(1).Log.UnprotectedFor != 0 {
 				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, f.status(1).Log)
@@ -146,7 +146,7 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			f.targets[0].SetFaults(nil)
 			f.wait(stallMax + shipDeadline)
 			f.wantProtected()
-			f.wantPoint(f.targets[0], plan.Request{Tx: middle.Tx}, middle)
+			f.wantPoint(f.targets[0], plan.Request{Tx: duringOutage.Tx}, duringOutage)
 			f.wantBackupCount(0, 1)
 		})
 	}
@@ -330,15 +330,15 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 9, 1, func(f *fixture) {
 		f.startShipping()
-		var lists atomic.Int32
-		target, listed := f.targets[0], make(chan struct{})
+		var listCalls atomic.Int32
+		target, unblockListing := f.targets[0], make(chan struct{})
 		target.SetFaults(func(c targettest.Call) targettest.Fault {
-			if c.Verb == targettest.List && lists.Add(1) == 1 {
-				<-listed
+			if c.Verb == targettest.List && listCalls.Add(1) == 1 {
+				<-unblockListing
 			}
 			return targettest.None
 		})
-		for lists.Load() == 0 {
+		for listCalls.Load() == 0 {
 			f.wait(pollEvery)
 		}
 		var omittedFile string
@@ -353,12 +353,12 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 		// a listing can lack a file that was uploaded while it ran, yet include the next one
 		content := target.File(omittedFile)
 		target.SetFile(omittedFile, nil)
-		close(listed)
+		close(unblockListing)
 		f.wait(0)
 		target.SetFile(omittedFile, content)
 		f.wait(auditEvery + time.Minute)
-		if f.wantProtected(); len(f.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
-			f.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", lists.Load(), f.status(0).Log.Gaps)
+		if f.wantProtected(); len(f.status(0).Log.Gaps) > 0 || listCalls.Load() > 1 {
+			f.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", listCalls.Load(), f.status(0).Log.Gaps)
 		}
 	})
 }

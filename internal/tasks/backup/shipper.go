@@ -208,7 +208,7 @@ func (s *shipper) ship(ctx context.Context) error {
 func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 	s.clusterErr = nil
 	covered := s.cluster.coveredTx
-	if err := s.shipRecords(ctx, hold); err != nil {
+	if err := s.sendRecords(ctx, hold); err != nil {
 		if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok {
 			s.dropHold(hold, goneErr)
 		}
@@ -386,14 +386,14 @@ func later(a, b time.Time) time.Time {
 }
 
 // sendRecords uploads the pending log file and then all new records, and advances the safe point.
-func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error {
-	if err := s.sendPending(ctx, hold); err != nil {
+func (s *shipper) sendRecords(ctx context.Context, hold *storage.LogHold) error {
+	if err := s.sendPendingLogFile(ctx, hold); err != nil {
 		return err
 	}
 	now := s.runner.opts.Now()
 	if s.runner.env.LastCommit().Tx == s.position.Tx {
 		s.writer = nil // release the buffer while the database is idle
-	} else if err := s.packRecords(ctx, hold); err != nil {
+	} else if err := s.packAndSendRecords(ctx, hold); err != nil {
 		if s.pending == nil {
 			s.writer = nil // discard any records that the writer has buffered
 		}
@@ -407,7 +407,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 }
 
 // packAndSendRecords packs the held records into log files, and uploads each file.
-func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error {
+func (s *shipper) packAndSendRecords(ctx context.Context, hold *storage.LogHold) error {
 	if s.writer == nil {
 		s.writer = archive.NewLogWriter(s.runner.packing)
 	}
@@ -417,7 +417,7 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 		f.AfterGap, s.afterGap = s.afterGap, false
 		f.Name = s.timeline.LogName(f)
 		s.pending = &packedLog{LogFile: f, bytes: b, last: last}
-		return s.sendPending(ctx, hold)
+		return s.sendPendingLogFile(ctx, hold)
 	}
 	for record, err := range hold.Records() {
 		if err == nil {
@@ -438,7 +438,7 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 
 // sendPendingLogFile uploads the pending log file, if any, and advances the hold past its records.
 // If the target corrupts the file, its records become a gap.
-func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error {
+func (s *shipper) sendPendingLogFile(ctx context.Context, hold *storage.LogHold) error {
 	r, pending := s.runner, s.pending
 	if pending == nil {
 		return nil

@@ -359,8 +359,8 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 
 // awaitUploads waits for the oldest files in flight until at most inFlightMax files are left, and
 // records the progress in each target's draft.
-func (s *snapshot) awaitUploads(remaining int) {
-	for len(s.inFlight) > remaining {
+func (s *snapshot) awaitUploads(inFlightMax int) {
+	for len(s.inFlight) > inFlightMax {
 		f := s.inFlight[0]
 		s.inFlight = s.inFlight[1:]
 		f.wait(s.waitForSlow)

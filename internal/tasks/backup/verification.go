@@ -252,13 +252,13 @@ func (s *targetState) damagedNames() []string {
 func (r *Runner) Watch(ctx context.Context) {
 	for r.checkConfig() == nil && retry.Sleep(ctx, watchEvery) == nil {
 		for _, d := range r.destinations {
-			budgetBytes, drill := r.dueChecks(d)
+			budgetBytes, drillDue := r.dueChecks(d)
 			if budgetBytes > 0 {
 				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
 					r.opts.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
 				}
 			}
-			if !drill {
+			if !drillDue {
 				continue
 			}
 			done, err := r.acquireRun(ctx)
@@ -266,7 +266,7 @@ func (r *Runner) Watch(ctx context.Context) {
 				continue
 			}
 			// a full backup, with its own drill, may have run while Watch waited
-			if _, drill = r.dueChecks(d); drill {
+			if _, drillDue = r.dueChecks(d); drillDue {
 				err = r.drill(ctx, d, plan.Request{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
@@ -279,7 +279,7 @@ func (r *Runner) Watch(ctx context.Context) {
 // dueChecks returns how many bytes of a target are due for verification, and whether a drill is
 // due. Nothing is due before the first full backup. For a continuous task, no drill is due while
 // the shipper is not connected or its log is waiting for a new base backup.
-func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
+func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drillDue bool) {
 	now := r.opts.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -298,11 +298,11 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	switch last := state.LastDrill; {
 	case !r.config.Drill || r.config.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):
 	case last == nil || state.Undrilled:
-		drill = true
+		drillDue = true
 	case last.Error != "":
-		drill = isOlder(last.Time, drillRetryAfter)
+		drillDue = isOlder(last.Time, drillRetryAfter)
 	default:
-		drill = r.config.Continuous && isOlder(last.Time, drillEvery)
+		drillDue = r.config.Continuous && isOlder(last.Time, drillEvery)
 	}
-	return budgetBytes, drill
+	return budgetBytes, drillDue
 }

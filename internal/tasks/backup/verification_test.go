@@ -187,7 +187,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 	}
 }
 
-func TestVerify_ReportsLostFilesButNotExpiredOnes(t *testing.T) {
+func TestVerify_ReportsLostFilesButNotOnesDeletedByRetention(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 5, 1, func(f *fixture) {
 		f.cluster, f.config.Retention = backuptest.Cluster(f.t, dbName), plan.Rule{MinimumChains: 3, PointInTimeFor: time.Minute}

@@ -21,7 +21,7 @@ const (
 )
 
 // suggestedFactoryNames lists one FactoryName for each SQL driver, for error messages.
-const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
+const suggestedFactoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
 
 // hostKeys are the keys under which SQL connection strings name the server, normalized as by
 // Pair.Name.
@@ -40,17 +40,17 @@ func (c String) Driver() (name string, err error) {
 		return KafkaDriver, nil
 	case c.Type == Queue && c.BrokerType == RabbitMQ:
 		return RabbitMQDriver, nil
-	case c.Type == SQL && c.driver() != "":
-		return c.driver(), nil
+	case c.Type == SQL && c.sqlDriver() != "":
+		return c.sqlDriver(), nil
 	case c.Type == SQL:
 		return "", Invalidf("%q has the FactoryName %q, which this server can store but not connect to: use %s", c.Name,
-			c.FactoryName, factoryNames)
+			c.FactoryName, suggestedFactoryNames)
 	}
 	return "", Invalidf("%q is for a system that this server cannot connect to", c.Name)
 }
 
 // sqlDriver returns the name of the driver for FactoryName, or "" if there is none.
-func (s SQLSettings) driver() string {
+func (s SQLSettings) sqlDriver() string {
 	switch strings.ToLower(s.FactoryName) {
 	case "npgsql":
 		return PostgreSQLDriver
@@ -73,7 +73,7 @@ func (c String) Location() string {
 			locations = append(locations, strings.TrimRight(u, "/")+"/databases/"+c.Database)
 		}
 	case SQL:
-		return c.location()
+		return c.sqlLocation()
 	case Olap:
 		for _, destination := range c.Enabled() {
 			locations = append(locations, destination.Location())
@@ -96,13 +96,13 @@ func (c String) Location() string {
 // sqlLocation returns host:port/database, or a URL without its credentials and query. It adds no
 // port to a host that already has one, or that contains "/" or ",", as do a socket path, a list of
 // hosts, and SQL Server's "host,port".
-func (s SQLSettings) location() string {
+func (s SQLSettings) sqlLocation() string {
 	if isURL(s.ConnectionString) {
 		return splitURL(s.ConnectionString).location()
 	}
 	pairs, _ := Pairs(s.ConnectionString) // an unparsable string has no location
 	host := Lookup(pairs, hostKeys...)
-	port := cmp.Or(Lookup(pairs, "port"), map[string]string{PostgreSQLDriver: "5432", MySQLDriver: "3306"}[s.driver()])
+	port := cmp.Or(Lookup(pairs, "port"), map[string]string{PostgreSQLDriver: "5432", MySQLDriver: "3306"}[s.sqlDriver()])
 	if _, _, err := net.SplitHostPort(host); err != nil && host != "" && port != "" && !strings.ContainsAny(host, "/,") {
 		host = net.JoinHostPort(strings.Trim(host, "[]"), port)
 	}

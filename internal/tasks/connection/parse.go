@@ -165,8 +165,8 @@ func (s SQLSettings) validate() error {
 	case strings.TrimSpace(s.ConnectionString) == "":
 		return Invalidf("ConnectionString is missing")
 	case s.FactoryName == "":
-		return Invalidf("FactoryName is missing: use %s", factoryNames)
-	case s.driver() == "" || isURL(s.ConnectionString) || s.ConnectionString == redact.Mask:
+		return Invalidf("FactoryName is missing: use %s", suggestedFactoryNames)
+	case s.sqlDriver() == "" || isURL(s.ConnectionString) || s.ConnectionString == redact.Mask:
 		return nil
 	}
 	_, err := Pairs(s.ConnectionString)

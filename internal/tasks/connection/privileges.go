@@ -49,7 +49,7 @@ func (c String) Privileges() (list []Privilege) {
 	}
 	if c.Kafka != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Kafka.ConnectionOptions)) {
-			if containsAny(key, ".location", "keytab", ".paths", ".cmd") {
+			if containsAnyFold(key, ".location", "keytab", ".paths", ".cmd") {
 				list = append(list, Privilege{Property: "KafkaConnectionSettings.ConnectionOptions." + key, Action: readFileAction})
 			}
 		}

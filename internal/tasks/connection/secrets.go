@@ -88,7 +88,7 @@ var nonRoutingKeys = strings.Fields(`database db initialcatalog searchpath appli
 // secrets of c.
 func (c String) recipient() string {
 	c, _ = c.Split()
-	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.driver(), c.BrokerType, c.RabbitMQ}
+	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.sqlDriver(), c.BrokerType, c.RabbitMQ}
 	if pairs, err := Pairs(c.ConnectionString); err == nil && !isURL(c.ConnectionString) {
 		for _, p := range pairs {
 			if !isSecretName(p.Key) && !slices.Contains(nonRoutingKeys, p.Name()) {
@@ -101,7 +101,7 @@ func (c String) recipient() string {
 	if k := c.Kafka; k != nil {
 		options := maps.Clone(k.ConnectionOptions)
 		maps.DeleteFunc(options, func(key, _ string) bool {
-			return isSecretName(key) || !containsAny(key, "ssl", "sasl", "security", "bootstrap", "broker")
+			return isSecretName(key) || !containsAnyFold(key, "ssl", "sasl", "security", "bootstrap", "broker")
 		})
 		parts = append(parts, k.BootstrapServers, fmt.Sprintf("%q", options))
 	}
@@ -125,14 +125,14 @@ func (c String) changesRecipientSecrets(stored Secrets) bool {
 // isSecretName reports whether a key names a secret. It matches substrings, since each provider has
 // its own keys. Callers therefore also use it to test whether a longer text contains such a key.
 func isSecretName(key string) bool {
-	return containsAny(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey",
+	return containsAnyFold(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey",
 		"key.pem", "jaas", "oauthbearer.config") ||
 		strings.HasSuffix(strings.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
 }
 
 // containsAnyFold reports whether text contains any of words, which must be in lower case. It
 // ignores the case of text and the spaces in it.
-func containsAny(text string, words ...string) bool {
+func containsAnyFold(text string, words ...string) bool {
 	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
@@ -151,14 +151,14 @@ func (c String) mapSecrets(replace secretMapper) String {
 		return replace(property, value)
 	}
 	c.APIKey, c.Certificate = visit("ApiKey", c.APIKey), visit("Certificate", c.Certificate)
-	c.ConnectionString = mapSQL(c.ConnectionString, visit)
-	c.Settings = mapTargets(c.Settings, visit)
+	c.ConnectionString = mapSQLSecrets(c.ConnectionString, visit)
+	c.Settings = mapTargetSecrets(c.Settings, visit)
 	c.ElasticSettings = c.ElasticSettings.mapSecrets(visit)
 	c.QueueSettings = c.QueueSettings.mapSecrets(visit)
 	return c
 }
 
-func mapTargets(s objstore.Settings, replace secretMapper) objstore.Settings {
+func mapTargetSecrets(s objstore.Settings, replace secretMapper) objstore.Settings {
 	s, _ = s.MapSecrets(func(property, value string) (string, error) { return replace(property, value), nil })
 	return s
 }
@@ -166,10 +166,10 @@ func mapTargets(s objstore.Settings, replace secretMapper) objstore.Settings {
 // mapSQLSecrets replaces the secrets in an SQL connection string, which may be a URL or in ADO.NET
 // syntax, and leaves all other bytes as they are. The value of a pair is passed to replace with its
 // quotes.
-func mapSQL(text string, replace secretMapper) string {
+func mapSQLSecrets(text string, replace secretMapper) string {
 	const property = "ConnectionString"
 	if isURL(text) && !strings.Contains(text, ";") {
-		return mapURL(property, text, replace)
+		return mapURLSecrets(property, text, replace)
 	}
 	pairs, err := Pairs(text)
 	// Mask the whole text if the secret in it cannot be located.
@@ -197,7 +197,7 @@ func mayEmbedSecret(p Pair) bool {
 func (s ElasticSettings) mapSecrets(replace secretMapper) ElasticSettings {
 	s.Nodes = slices.Clone(s.Nodes)
 	for i, node := range s.Nodes {
-		s.Nodes[i] = mapURL(fmt.Sprintf("Nodes[%d]", i), node, replace)
+		s.Nodes[i] = mapURLSecrets(fmt.Sprintf("Nodes[%d]", i), node, replace)
 	}
 	if s.Authentication == nil {
 		return s
@@ -225,7 +225,7 @@ func (s ElasticSettings) mapSecrets(replace secretMapper) ElasticSettings {
 func (s QueueSettings) mapSecrets(replace secretMapper) QueueSettings {
 	if s.RabbitMQ != nil {
 		s.RabbitMQ = &RabbitMQSettings{
-			ConnectionString: mapURL("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, replace),
+			ConnectionString: mapURLSecrets("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, replace),
 		}
 	}
 	if s.Kafka != nil {

@@ -42,7 +42,7 @@ func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.hos
 
 // mapURLSecrets replaces the password of a URL and the secrets in its query with the results of
 // replace.
-func mapURL(property, text string, replace secretMapper) string {
+func mapURLSecrets(property, text string, replace secretMapper) string {
 	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
 		// In a URL such as postgres://db/dw?password=a@b, the "@" could end the credentials or be
 		// part of the query. The secret cannot be located, so replace the whole URL.

@@ -67,7 +67,7 @@ func lastEtag(db *databasetest.DB) (etag int64) {
 	return etag
 }
 
-func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
+func TestRecord_StoresLongestIDAndTruncatesLongError(t *testing.T) {
 	db, l := openList(t)
 	want := retryingEntry(strings.Repeat("Ü", docstore.IDBytesMax/2-1) + `"/`)
 	want.OrderingKey, want.Etag = `"customers/1"`, 1

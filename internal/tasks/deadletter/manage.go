@@ -64,15 +64,15 @@ func (l List) updateSelected(ctx context.Context, s Selection, update entryFunc)
 func (l List) selectedIDs(tx storage.Tx, s Selection) (ids []string, err error) {
 	prefixes := []string{l.prefix()}
 	if !s.All {
-		scripts, err := l.scriptPrefixes(tx)
+		scriptIDPrefixes, err := l.scriptPrefixes(tx)
 		if err != nil {
 			return nil, err
 		}
 		prefixes = nil
-		for _, script := range scripts {
+		for _, scriptIDPrefix := range scriptIDPrefixes {
 			for _, id := range s.IDs {
 				// the prefix also matches the entries for the document's revisions
-				prefixes = append(prefixes, script+hexHash(docstore.Folded(id)))
+				prefixes = append(prefixes, scriptIDPrefix+hexHash(docstore.Folded(id)))
 			}
 		}
 		slices.Sort(prefixes)

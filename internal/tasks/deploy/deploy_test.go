@@ -92,15 +92,15 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 		"tasks/same.json", `{"Name":"same","Off":false,"Disabled":true}`, "Tasks/new.json", `{"Name":"New","TaskId":7,"Disabled":true,"Key":"***"}`,
 		"tasks/any name.json", `{"Name":"Orders","Disabled":false,"Script":"a\nB\nc","To":{}}`,
 	}
-	kept, summary := newPlan(t, stored, false, files...)
+	unpruned, summary := newPlan(t, stored, false, files...)
 	if diff := cmp.Diff([]string{"Create Tasks/new.json", "Update tasks/any name.json", "Keep tasks/Old.json"}, summary); diff != "" {
 		t.Fatal(diff)
 	}
-	if !strings.Contains(kept[1].Diff, "\n     a\n-    b\n+    B\n     c\n") {
-		t.Errorf("the diff does not show the line that changes:\n%s", kept[1].Diff)
+	if !strings.Contains(unpruned[1].Diff, "\n     a\n-    b\n+    B\n     c\n") {
+		t.Errorf("the diff does not show the line that changes:\n%s", unpruned[1].Diff)
 	}
 	pruned, _ := newPlan(t, stored, true, files...)
-	if err := pruned.Apply(); err != nil || pruned.ID() == kept.ID() {
+	if err := pruned.Apply(); err != nil || pruned.ID() == unpruned.ID() {
 		t.Fatal(err, pruned.ID())
 	}
 	want := map[string]string{

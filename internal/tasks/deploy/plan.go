@@ -60,12 +60,12 @@ func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 	}
 	var deletes Plan
 	for _, k := range kinds {
-		changes, extra, err := k.compare(byKind[k])
+		changes, withoutFile, err := k.compareFiles(byKind[k])
 		if err != nil {
 			return nil, err
 		}
 		// Delete in the reverse order of kinds, so that an index is deleted before its analyzer.
-		plan, deletes = append(plan, changes...), append(extra, deletes...)
+		plan, deletes = append(plan, changes...), append(withoutFile, deletes...)
 	}
 	for _, c := range deletes {
 		if plan = append(plan, c); prune {
@@ -100,7 +100,7 @@ func (c *Change) refuseOnError(err error) {
 
 // compareFiles returns a change for each file that is invalid or differs from the database.
 // withoutFile has a change with the action Keep for each stored definition that has no file.
-func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
+func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error) {
 	list, paths, err := k.listSorted()
 	if err != nil {
 		return nil, nil, err
@@ -122,7 +122,7 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 				err = fmt.Errorf("%s has the same name", seen[key])
 			default:
 				seen[key], c.Old = f.File, stored[key]
-				err = c.compare()
+				err = c.compareWithStored()
 			}
 		}
 		if c.refuseOnError(err); c.Action != "" {
@@ -132,12 +132,12 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	for i, s := range list {
 		if seen[strings.ToLower(s.Name)] == "" {
 			old, _ := k.portablePart(s.Text) // a definition that is not a JSON object can still be deleted
-			extra = append(extra, &Change{
+			withoutFile = append(withoutFile, &Change{
 				Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k,
 			})
 		}
 	}
-	return changes, extra, nil
+	return changes, withoutFile, nil
 }
 
 // compareWithStored sets the Action and Diff of c. It leaves Action empty if there is no
@@ -147,11 +147,11 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 // definition. The kind then normalizes it, so that different ways to write the same definition
 // compare equal. Only the portable parts are compared. A file that contains a secret or an unknown
 // property is an error.
-func (c *Change) compare() error {
+func (c *Change) compareWithStored() error {
 	k, old := c.kind, Object{}
-	var before Object
+	var oldPortable Object
 	if stripNullsAndMasks(c.Wanted); c.Old != nil {
-		before, _ = k.portablePart(c.Old.Text) // a definition that is not a JSON object is replaced
+		oldPortable, _ = k.portablePart(c.Old.Text) // a definition that is not a JSON object is replaced
 		old, _ = parse(c.Old.Text)
 		if !k.NamedByFile {
 			c.Wanted["Name"] = c.Old.Name // keep the stored casing
@@ -175,11 +175,11 @@ func (c *Change) compare() error {
 	if err := checkKnown(c.Wanted, normalized); err != nil {
 		return err
 	}
-	after, err := k.portablePart(text)
-	if err != nil || before != nil && bytes.Equal(marshal(before), marshal(after)) {
+	newPortable, err := k.portablePart(text)
+	if err != nil || oldPortable != nil && bytes.Equal(marshal(oldPortable), marshal(newPortable)) {
 		return err
 	}
-	if c.Action, c.Diff = Update, k.diff(c.File, before, after); c.Old == nil {
+	if c.Action, c.Diff = Update, k.diff(c.File, oldPortable, newPortable); c.Old == nil {
 		c.Action = Create
 	}
 	keepMasks(c.Wanted, old)

@@ -19,8 +19,8 @@ type batch struct {
 	done          chan struct{} // closed when the loader has finished with the batch
 
 	// Used only by the loader.
-	windowedItems     int // number of leading items that checkFailures has already added to worker.window
-	hasNewDeadLetters bool
+	itemsAddedToWindow int // number of leading items that checkFailures has already added to worker.window
+	hasNewDeadLetters  bool
 }
 
 // item is a feed row, or a dead letter that is being retried, with the script's output for it.
@@ -30,8 +30,8 @@ type item struct {
 	// bytes is the approximate number of bytes to send, including attachments.
 	bytes int
 	// skip is set if the item has nothing to send.
-	skip    bool
-	partial bool // the change is to counters or time series only, not to the document
+	skip            bool
+	isExtensionOnly bool // the change is to counters or time series only, not to the document
 	// retryFingerprint identifies the dead letter that this item retries (see fingerprint). It is
 	// empty for an item that comes from the feed. An item from the feed is an open row of the
 	// feed.Cursor until it is settled; a retry is not.

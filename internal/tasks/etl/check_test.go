@@ -15,7 +15,7 @@ func TestCheck_TreatsBlankScriptAsEmpty(t *testing.T) {
 			if o.Transform.Script != "" {
 				t.Errorf("the driver got the script %q, want an empty one", o.Transform.Script)
 			}
-			return n.store.Driver(o)
+			return n.destination.Driver(o)
 		}
 		_, err := n.runner.Check(n.t.Context(), task)
 		n.must(err)

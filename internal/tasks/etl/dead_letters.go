@@ -47,7 +47,7 @@ func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error
 				return err
 			}
 			switch it.hadDeadLetter = ok; {
-			case !ok || it.failure != nil || it.partial || isOlderVersion(it.change.ChangeVector, letter.ChangeVector):
+			case !ok || it.failure != nil || it.isExtensionOnly || isOlderVersion(it.change.ChangeVector, letter.ChangeVector):
 			case it.omitsSeries():
 				toRetry.IDs = append(toRetry.IDs, letter.ID)
 			default:
@@ -113,7 +113,7 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.options.Now().UTC(), Dead: true,
 	}
 	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)
-	if it.partial {
+	if it.isExtensionOnly {
 		// record the document's current version, because a retry sends the whole document
 		letter.ChangeVector = row.ChangeVector
 	}

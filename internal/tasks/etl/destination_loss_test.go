@@ -34,12 +34,12 @@ func (n *node) startFollower(heldTombstonesMax int64) *feed.Follower {
 func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
-		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
 		defer n.startFollower(100).Close()
 		n.putMany(0, 5, validFields)
 		n.start()
 		n.wantCounts(5, 0)
-		restoreSnapshot := n.store.Snapshot()
+		restoreSnapshot := n.destination.Snapshot()
 		n.putMany(5, 1100, validFields) // enough changes for the follower to record a bookmark
 		n.put("orders/long", `"Long":true`)
 		n.wantCounts(1100, 1)

@@ -86,7 +86,7 @@ type dryRunner struct {
 
 	changes       []load.Change
 	documentIndex []int // for each change, the index of its document in Documents
-	bytes         int
+	outputBytes   int
 }
 
 // transform runs the script on the documents of the request. It reads tombstones only if the
@@ -103,13 +103,13 @@ func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 			row.Deleted, row.Data = true, nil
 		}
 		result, err := d.pipe.transformer.Apply(ctx, d.options.DB, tx, row)
-		if err := d.add(row.ID, result, err); err != nil {
+		if err := d.addResult(row.ID, result, err); err != nil {
 			return err
 		}
 	}
 	for _, doc := range d.request.Documents {
 		result, err := d.pipe.transformer.ApplyDocument(ctx, d.options.DB, tx, doc, d.request.Deleted)
-		if err := d.add(result.Change.ID, result, err); err != nil {
+		if err := d.addResult(result.Change.ID, result, err); err != nil {
 			return err
 		}
 	}
@@ -153,12 +153,12 @@ func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row,
 
 // addResult records the outcome of the script for one document. A script error becomes part of that
 // outcome; any other err is returned.
-func (d *dryRunner) add(id string, result transform.Result, err error) error {
+func (d *dryRunner) addResult(id string, result transform.Result, err error) error {
 	scriptErr, failed := errors.AsType[*transform.Error](err)
 	if err != nil && !failed {
 		return err
 	}
-	if d.bytes += result.Bytes; d.bytes > dryRunBytesMax {
+	if d.outputBytes += result.Bytes; d.outputBytes > dryRunBytesMax {
 		return fault.Errorf(fault.TooLarge,
 			"the script makes more than %d MiB of these documents: try fewer",
 			dryRunBytesMax>>20)

@@ -24,26 +24,26 @@ func (e *tooManyFailuresError) Error() string {
 // failed is a ring buffer, added counts all documents ever added, and failures counts the true
 // values in failed.
 type failureWindow struct {
-	failed         [windowSize]bool
-	seen, failures int
+	failed          [windowSize]bool
+	added, failures int
 }
 
 // seed fills the window with the successes of earlier runs, so that a few bad documents after a
 // restart do not look like a total failure.
-func (w *failureWindow) seed(processed int64) { w.seen = int(min(processed, windowSize)) }
+func (w *failureWindow) seed(processed int64) { w.added = int(min(processed, windowSize)) }
 
 func (w *failureWindow) add(failed bool) {
-	slot := &w.failed[w.seen%windowSize]
+	slot := &w.failed[w.added%windowSize]
 	if *slot {
 		w.failures--
 	}
 	if *slot = failed; failed {
 		w.failures++
 	}
-	w.seen++
+	w.added++
 }
 
-func (w *failureWindow) size() int { return min(w.seen, windowSize) }
+func (w *failureWindow) size() int { return min(w.added, windowSize) }
 
 // exceeds reports whether the window has at least minCount documents, and more than share of them
 // failed.
@@ -58,10 +58,10 @@ func (w *failureWindow) exceeds(share float64, minCount int) bool {
 //     threshold in a window of at least windowMin documents;
 //   - the batch has new dead letters, and the transform has reached its limit of them.
 func (s *session) checkFailures(b *batch) error {
-	for ; b.windowedItems < len(b.items) && b.items[b.windowedItems].isSettled; b.windowedItems++ {
+	for ; b.itemsAddedToWindow < len(b.items) && b.items[b.itemsAddedToWindow].isSettled; b.itemsAddedToWindow++ {
 		// Count a document that keeps failing only once: skip retries, and failures of documents
 		// that already had a dead letter.
-		if it := &b.items[b.windowedItems]; it.retryFingerprint == "" && (it.failure == nil || !it.hadDeadLetter) {
+		if it := &b.items[b.itemsAddedToWindow]; it.retryFingerprint == "" && (it.failure == nil || !it.hadDeadLetter) {
 			if s.window.add(it.failure != nil); it.failure != nil && s.window.exceeds(s.options.Settings.FailedThreshold, windowSize) {
 				return s.failureRateError()
 			}
@@ -70,7 +70,7 @@ func (s *session) checkFailures(b *batch) error {
 	if !b.hasNewDeadLetters {
 		return nil
 	}
-	if b.windowedItems == len(b.items) && b.caughtUp && s.window.exceeds(s.options.Settings.FailedThreshold, windowMin) {
+	if b.itemsAddedToWindow == len(b.items) && b.caughtUp && s.window.exceeds(s.options.Settings.FailedThreshold, windowMin) {
 		return s.failureRateError()
 	}
 	return s.checkDeadLetterCount()
@@ -90,7 +90,7 @@ func (s *session) checkDeadLetterCount() error {
 	if s.deadLettersLeft > 0 {
 		return nil
 	}
-	counts, err := s.counter.Count(s.deadLetters)
+	counts, err := s.deadLetterCounter.Count(s.deadLetters)
 	if s.deadLettersLeft = s.options.Settings.DeadLettersMax - counts.Dead; err != nil || s.deadLettersLeft > 0 {
 		return err
 	}

@@ -129,7 +129,7 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 		s.sizer.set(len(items) / 2)
 	}
 	if err == nil {
-		s.confirmed = s.sequence + 1
+		s.confirmedSequence = s.sequence + 1
 	}
 	return err
 }

@@ -24,12 +24,12 @@ func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
 		n.putMany(0, 3, validFields)
 		task := n.task()
 		task.Driver = func(o load.Options) (load.Destination, error) {
-			d, err := n.store.Driver(o)
+			d, err := n.destination.Driver(o)
 			return missingContentDestination{d}, err
 		}
 		n.startWith(task)
 		advanceClock(time.Minute)
-		if s, begins := n.status(), n.store.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
+		if s, begins := n.status(), n.destination.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
 			t.Errorf("state = %s, reason = %q after %d connections; want Retrying because of an attachment, and at most 50 connections", s.State, s.Reason, begins)
 		}
 	})

@@ -38,7 +38,7 @@ func TestModel(t *testing.T) {
 	for seed := first; seed < first+count && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			withNode(t, etl.Settings{DocumentsMax: 6, BackoffMax: 4 * time.Second, FailedThreshold: 1}, func(n *node) {
-				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0, resetAt: map[string]uint64{}}
+				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0, resetTerms: map[string]uint64{}}
 				m.run(rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)))
 			})
 		})
@@ -49,10 +49,10 @@ func TestModel(t *testing.T) {
 // throwingScript, and "plain" has no script.
 type model struct {
 	*node
-	rand    *rand.Rand
-	fenced  bool
-	version int
-	resetAt map[string]uint64 // the term of the last reset of each transform
+	rand       *rand.Rand
+	fenced     bool
+	writeCount int
+	resetTerms map[string]uint64 // the term of the last reset of each transform
 	// staleOwners has the stop functions of Runs whose ownership was taken over.
 	staleOwners []func() error
 	acceptsLong bool // the destination accepts long values; guarded by the store's lock
@@ -63,7 +63,7 @@ type model struct {
 // m.rand because the task's goroutines use them.
 func (m *model) run(faults, confirmFaults *rand.Rand) {
 	m.def.Transforms = append(m.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
-	m.store.Configure(func(b *loadtest.Behavior) {
+	m.destination.Configure(func(b *loadtest.Behavior) {
 		b.Fenced, b.IdentifiesRefused = m.fenced, m.rand.IntN(2) == 0
 		b.LoadsOthers = !m.fenced && m.rand.IntN(2) == 0
 		b.StopsAtFirst = !b.LoadsOthers && m.rand.IntN(2) == 0
@@ -83,7 +83,7 @@ func (m *model) run(faults, confirmFaults *rand.Rand) {
 		m.withLock(func() { m.ownership.failConfirm = func() bool { return confirmFaults.IntN(20) == 0 } })
 		m.step()
 	}
-	m.store.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
+	m.destination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	m.withLock(func() { m.ownership.failConfirm = nil })
 	for _, stop := range m.staleOwners {
 		_ = stop()
@@ -100,8 +100,8 @@ func (m *model) step() {
 	switch action := m.rand.IntN(100); {
 	case action < 35:
 		for range 1 + m.rand.IntN(8) {
-			m.version++
-			m.put(randomID(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.version, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
+			m.writeCount++
+			m.put(randomID(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.writeCount, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
 		}
 	case action < 42:
 		m.db.MustDo(&database.Delete{ID: randomID()})
@@ -120,9 +120,9 @@ func (m *model) step() {
 	case action < 87:
 		transform := []string{"main", "plain"}[m.rand.IntN(2)]
 		m.reset(transform, "")
-		m.resetAt[transform] = m.ownership.term
+		m.resetTerms[transform] = m.ownership.term
 	case action < 92:
-		m.store.Configure(func(*loadtest.Behavior) { m.acceptsLong = !m.acceptsLong })
+		m.destination.Configure(func(*loadtest.Behavior) { m.acceptsLong = !m.acceptsLong })
 	default:
 		m.retryAll()
 	}
@@ -141,8 +141,8 @@ func (m *model) editDefinition() {
 // current version, or has that version at the destination. It ignores deliveries from before the
 // transform's last reset.
 func (m *model) checkState() {
-	record := m.store.Record()
-	record.Deliveries = slices.DeleteFunc(record.Deliveries, func(d loadtest.Delivery) bool { return d.At.Term < m.resetAt[d.Transform] })
+	record := m.destination.Record()
+	record.Deliveries = slices.DeleteFunc(record.Deliveries, func(d loadtest.Delivery) bool { return d.At.Term < m.resetTerms[d.Transform] })
 	m.db.MustView(func(tx *storage.ReadTx) error {
 		for _, transform := range []string{"main", "plain"} {
 			latest := record.Latest(transform)
@@ -169,7 +169,7 @@ func (m *model) checkState() {
 
 func (m *model) checkOnceAndInOrder() {
 	last := map[string]int{}
-	for _, d := range m.store.Record().Deliveries {
+	for _, d := range m.destination.Record().Deliveries {
 		var mark etl.Mark
 		m.must(json.Unmarshal([]byte(d.At.Position), &mark))
 		var etag int

@@ -36,21 +36,21 @@ const (
 // node is a Runner on a real database, with a fake destination, in virtual time. The test acts as
 // the cluster: term and savedPosition are what the cluster state would hold for the task.
 type node struct {
-	t         *testing.T
-	db        *databasetest.DB
-	store     *loadtest.Store
-	options   etl.Options
-	runner    *etl.Runner
-	def       etldef.Definition
-	ownership *fakeOwnership
-	stop      func() error // stops the current Run; nil if there is none
+	t           *testing.T
+	db          *databasetest.DB
+	destination *loadtest.Store
+	options     etl.Options
+	runner      *etl.Runner
+	def         etldef.Definition
+	ownership   *fakeOwnership
+	stop        func() error // stops the current Run; nil if there is none
 	// etag is incremented by status, so that the Runner does not use a cached definition.
 	etag uint64
 
-	mu     sync.Mutex // guards the fields below
-	term   uint64
-	saved  string
-	events []etl.Event
+	mu            sync.Mutex // guards the fields below
+	term          uint64
+	savedPosition string
+	events        []etl.Event
 }
 
 // withNode runs test with a task that has the transform "main", and is not started yet. The
@@ -61,7 +61,7 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
 		defer engine.Close()
-		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), store: &loadtest.Store{}}
+		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), destination: &loadtest.Store{}}
 		defer n.db.MustClose()
 		n.options = etl.Options{
 			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s,
@@ -73,12 +73,12 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 			Transforms: []etldef.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}},
 		}
 		n.def.Queues = []etldef.Queue{{Name: "Orders", SendDeletes: true}}
-		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()
 		defer func() {
 			_ = n.stopRun()
 			advanceClock(loadtest.LateBy)
-			if r := n.store.Record(); len(r.Violations) > 0 || r.Open != 0 || n.options.Budget.UsedBytes() != 0 {
+			if r := n.destination.Record(); len(r.Violations) > 0 || r.Open != 0 || n.options.Budget.UsedBytes() != 0 {
 				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.Open, n.options.Budget.UsedBytes(), r.Violations)
 			}
 		}()
@@ -108,14 +108,14 @@ func (n *node) task() etl.Task {
 	// The API key makes the word "destination" a secret, so that tests can see that errors are
 	// redacted.
 	conn := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
-	return etl.Task{Key: taskKey, Definition: n.def, Connection: conn, Driver: n.store.Driver}
+	return etl.Task{Key: taskKey, Definition: n.def, Connection: conn, Driver: n.destination.Driver}
 }
 
 // takeOver starts a new term from the saved position, as if in another process.
 func (n *node) takeOver() {
 	n.withLock(func() {
 		n.term++
-		n.ownership, n.runner = &fakeOwnership{node: n, term: n.term, position: n.saved}, etl.New(n.options)
+		n.ownership, n.runner = &fakeOwnership{node: n, term: n.term, position: n.savedPosition}, etl.New(n.options)
 	})
 }
 
@@ -126,7 +126,7 @@ func (n *node) startWith(task etl.Task) {
 	_ = n.stopRun()
 	ctx, cancel := context.WithCancel(n.t.Context())
 	ended, runner, ownership := make(chan error, 1), n.runner, n.ownership
-	n.withLock(func() { ownership.paused = nil })
+	n.withLock(func() { ownership.pauseErr = nil })
 	go func() { ended <- runner.Run(ctx, task, ownership) }()
 	n.stop = func() error {
 		cancel()
@@ -149,7 +149,7 @@ func (n *node) reset(transform, from string) {
 	transforms, _ := n.def.Select(transform)
 	progress, err := etl.ParseProgress(n.ownership.Position()).Reset(n.db.DB, transforms, from)
 	n.must(err)
-	n.withLock(func() { n.saved = progress.String() })
+	n.withLock(func() { n.savedPosition = progress.String() })
 	n.takeOver()
 	n.start()
 }
@@ -209,7 +209,7 @@ func (n *node) status() etl.Status {
 func (n *node) wantCounts(delivered, letters int) {
 	n.t.Helper()
 	advanceClock(3 * time.Second)
-	if gotDelivered, gotLetters := len(n.store.Record().Deliveries), len(n.deadLetters()); gotDelivered != delivered || gotLetters != letters {
+	if gotDelivered, gotLetters := len(n.destination.Record().Deliveries), len(n.deadLetters()); gotDelivered != delivered || gotLetters != letters {
 		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", gotDelivered, gotLetters, delivered, letters, n.status().TransformProgress)
 	}
 }
@@ -220,7 +220,7 @@ type fakeOwnership struct {
 	term        uint64
 	position    string
 	reportedErr error
-	paused      error
+	pauseErr    error
 	saves       int
 	failConfirm func() bool // reports whether the leader fails to confirm
 }
@@ -233,7 +233,7 @@ func (o *fakeOwnership) Report(err error)                     { o.node.withLock(
 func (o *fakeOwnership) Count(int64)                          {}
 func (o *fakeOwnership) Term(context.Context) (uint64, error) { return o.term, nil }
 func (o *fakeOwnership) pauseReason() (reason error) {
-	o.node.withLock(func() { reason = o.paused })
+	o.node.withLock(func() { reason = o.pauseErr })
 	return reason
 }
 
@@ -249,7 +249,7 @@ func (o *fakeOwnership) Confirm(ctx context.Context) (err error) {
 func (o *fakeOwnership) Save(context.Context) (err error) {
 	o.node.withLock(func() {
 		if o.saves++; o.term == o.node.term {
-			o.node.saved = o.position
+			o.node.savedPosition = o.position
 		} else {
 			err = errFenced
 		}
@@ -259,7 +259,7 @@ func (o *fakeOwnership) Save(context.Context) (err error) {
 
 func (o *fakeOwnership) Pause(ctx context.Context, reason error) error {
 	if o.Save(ctx) == nil {
-		o.node.withLock(func() { o.paused = reason })
+		o.node.withLock(func() { o.pauseErr = reason })
 	}
 	return reason
 }

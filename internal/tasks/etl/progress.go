@@ -76,7 +76,7 @@ func parseCheckpoint(text, epoch string) (c checkpoint) {
 // supersedes reports whether m, the mark of the destination's checkpoint, is a better place to
 // resume than the mark saved in the cluster. The higher Sequence wins. With equal Sequences the
 // saved mark normally wins, because its position was taken later. The exception is a saved position
-// that fills over half of positionBytesMax: it may have been shortened to fit, and so may omit
+// that fills over half of transformPositionBytesMax: it may have been shortened to fit, and so may omit
 // versions that were already sent, which would be sent again.
 func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2

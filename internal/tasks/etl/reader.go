@@ -23,15 +23,15 @@ type reader struct {
 	readUpTo int64
 	// carriedItem starts the next batch. It is set if the previous batch already had a change of
 	// the same document, since a batch may contain each document only once.
-	carry *item
+	carriedItem *item
 	// closed when the loader has finished all batches sent so far; nil before the first batch
-	lastDone chan struct{}
+	lastBatchDone chan struct{}
 }
 
 // run sends batches until ctx is done or an error occurs. It returns nil when a scheduled run has
 // read everything that existed at its start.
 func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
-	end, err := r.findRetries()
+	lastEtagAtStart, err := r.collectAllRetries()
 	if err != nil {
 		return err
 	}
@@ -44,14 +44,14 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 		caughtUp := b.caughtUp
 		select {
 		case batches <- b:
-			r.lastDone = b.done
+			r.lastBatchDone = b.done
 		case <-ctx.Done():
 			r.releaseBatch(b)
 			return ctx.Err()
 		}
 		switch {
 		case r.isScheduled():
-			if r.readUpTo >= end && !r.hasRetriesForRun() {
+			if r.readUpTo >= lastEtagAtStart && !r.hasRetriesForRun() {
 				return nil
 			}
 		case caughtUp:
@@ -66,7 +66,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 // nextBatch returns a batch of retries if any are due, and otherwise a batch from the feed.
 func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	fill := r.fillFromFeed
-	if due, err := r.awaitRetries(ctx); err != nil {
+	if due, err := r.prepareRetries(ctx); err != nil {
 		return nil, err
 	} else if due {
 		fill = r.fillWithRetries
@@ -95,10 +95,10 @@ func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error {
 	start, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
 	take := func(it item) {
-		if !it.partial && !r.pipe.loadOptions.Transform.Revisions {
+		if !it.isExtensionOnly && !r.pipe.loadOptions.Transform.Revisions {
 			id := string(docstore.Folded(it.change.ID))
 			if _, duplicate := seen[id]; duplicate {
-				r.carry = &it
+				r.carriedItem = &it
 				return
 			}
 			seen[id] = struct{}{}
@@ -107,10 +107,10 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 		r.readUpTo = it.etag
 	}
 	isFull := func() bool {
-		return r.carry != nil || len(b.items) >= size || b.memoryBytes() >= bytesMax || b.stats.Failed >= windowSize
+		return r.carriedItem != nil || len(b.items) >= size || b.memoryBytes() >= bytesMax || b.stats.Failed >= windowSize
 	}
-	if it := r.carry; it != nil {
-		r.carry = nil
+	if it := r.carriedItem; it != nil {
+		r.carriedItem = nil
 		take(*it)
 	}
 	for !isFull() && !b.caughtUp && time.Since(start) < r.options.Settings.TransformTimeMax {
@@ -151,7 +151,7 @@ func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func
 // returned.
 func (r *reader) transformRow(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
 	result, err := r.pipe.transformer.Apply(ctx, r.options.DB, tx, row)
-	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.ExtensionChange != nil}
+	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, isExtensionOnly: row.ExtensionChange != nil}
 	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
 		it.failure, err = &failure{step: transformStep, message: scriptErr.Message, line: scriptErr.Line}, nil
 	}
@@ -169,7 +169,7 @@ func (r *reader) awaitWork(ctx context.Context) error {
 	defer stop()
 	watcher.Go(func() {
 		defer stop()
-		r.awaitDeadLetters(waitCtx)
+		r.awaitDueRetries(waitCtx)
 	})
 	if err := r.cursor.Await(waitCtx); waitCtx.Err() == nil {
 		return err

@@ -28,7 +28,7 @@ type retries struct {
 }
 
 // collectAllRetries collects all pending retries, and returns the last etag of the database.
-func (r *reader) findRetries() (int64, error) {
+func (r *reader) collectAllRetries() (int64, error) {
 	err := r.collectRetries(func(tx *storage.ReadTx) entrySeq { return r.deadLetters.All(tx, deadletter.Retrying) })
 	return r.collectedUpTo, err
 }
@@ -53,7 +53,7 @@ func (r *reader) collectRetries(list func(*storage.ReadTx) entrySeq) error {
 
 // prepareRetries collects new requests for retries, and reports whether any retries are due. If so,
 // it first waits for the loader to become idle, so that no document is in flight twice.
-func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
+func (r *reader) prepareRetries(ctx context.Context) (due bool, err error) {
 	select {
 	case <-r.nextWrite:
 		err = r.collectRetries(func(tx *storage.ReadTx) entrySeq { return r.deadLetters.Since(tx, r.collectedUpTo) })
@@ -62,11 +62,11 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	if len(r.due) == 0 && !time.Now().Before(r.recheckAt) {
 		r.due, r.deferred = r.deferred, nil
 	}
-	if err != nil || len(r.due) == 0 || r.lastDone == nil {
+	if err != nil || len(r.due) == 0 || r.lastBatchDone == nil {
 		return false, err // no retries before the first batch from the feed, which sets readUpTo
 	}
 	select {
-	case <-r.lastDone:
+	case <-r.lastBatchDone:
 		return true, nil
 	case <-ctx.Done():
 		return false, ctx.Err()
@@ -84,7 +84,7 @@ func (r *reader) hasRetriesForRun() bool {
 }
 
 // awaitDueRetries blocks until retries may be due.
-func (r *reader) awaitDeadLetters(ctx context.Context) {
+func (r *reader) awaitDueRetries(ctx context.Context) {
 	if len(r.due) > 0 {
 		return
 	}
@@ -188,8 +188,8 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 // fingerprint identifies one request to retry a dead letter. It includes NextTry, the time of the
 // request, so a later request for the same version has another fingerprint. It is the same on every
 // replica.
-func fingerprint(e *deadletter.Entry) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", e.ID, e.ChangeVector, e.NextTry.UnixMicro()))
+func fingerprint(letter *deadletter.Entry) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", letter.ID, letter.ChangeVector, letter.NextTry.UnixMicro()))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 

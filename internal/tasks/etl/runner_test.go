@@ -21,7 +21,7 @@ import (
 
 // injectFault injects a fault into all calls, or only into loads if onlyLoads is set.
 func (n *node) injectFault(fault loadtest.Fault, onlyLoads bool) {
-	n.store.Configure(func(b *loadtest.Behavior) {
+	n.destination.Configure(func(b *loadtest.Behavior) {
 		b.Fault = func(batch *load.Batch) loadtest.Fault {
 			if onlyLoads && batch == nil {
 				return loadtest.NoFault
@@ -50,7 +50,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.wantCounts(38, 2)
 		n.retryAll()
 		n.wantCounts(38, 2)
-		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		_, err := n.deadLetterList().Discard(t.Context(), deadletter.Selection{IDs: []string{"orders/17"}})
 		n.must(err)
 		n.retryAll()
@@ -69,12 +69,12 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
-		n.store.Configure(func(b *loadtest.Behavior) { b.IdentifiesRefused, b.StopsAtFirst = true, true })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.IdentifiesRefused, b.StopsAtFirst = true, true })
 		n.putMany(0, 400, func(i int) string { return map[int]string{0: `,"Long":true`}[i%4] })
 		n.start()
 		n.wantCounts(300, 100)
 		sent := 0
-		for _, size := range n.store.Record().Sizes {
+		for _, size := range n.destination.Record().Sizes {
 			sent += size
 		}
 		if sent > 20*400 {
@@ -139,7 +139,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 		n.injectFault(loadtest.Down, true)
 		n.start()
 		for i, limit := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
-			s, record := n.status(), n.store.Record()
+			s, record := n.status(), n.destination.Record()
 			wait := time.Until(s.NextTry)
 			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.options.Budget.UsedBytes() != 0 {
 				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
@@ -157,7 +157,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 		n.injectFault(loadtest.NoFault, true)
 		advanceClock(loadtest.RetryAfter)
 		n.wantCounts(10, 0)
-		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.lastReported() != nil {
+		if sizes := n.destination.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.lastReported() != nil {
 			t.Errorf("batch sizes = %v, events = %v, reported error = %v; want a last batch of 5, an outage and a recovery, and no error", sizes, n.events, n.ownership.lastReported())
 		}
 	})
@@ -196,7 +196,7 @@ func TestRun_AdaptsBatchSize(t *testing.T) {
 			prepare(n)
 			n.start()
 			advanceClock(time.Hour)
-			if got := n.store.Record().Sizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
+			if got := n.destination.Record().Sizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 				t.Errorf("got batches of %v, want first %v", got, want)
 			}
 		})
@@ -224,12 +224,12 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 		advanceClock(time.Second)
 		for i := range 100 {
 			n.put(fmt.Sprint("orders/", i), `"N":1`)
-			if advanceClock(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
+			if advanceClock(10 * time.Millisecond); len(n.destination.Record().Deliveries) == 0 {
 				t.Fatal("the first write was not delivered immediately")
 			}
 		}
 		n.wantCounts(100, 0)
-		if loads := len(n.store.Record().Sizes); loads > 12 || n.ownership.saves != 1 {
+		if loads := len(n.destination.Record().Sizes); loads > 12 || n.ownership.saves != 1 {
 			t.Errorf("%d loads and %d saves in a second, want at most 12 loads and 1 save", loads, n.ownership.saves)
 		}
 	})
@@ -239,7 +239,7 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 // "main" to LastDocument skips the 3 new documents, so only "plain" delivers them.
 func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
 		n.def.Transforms = append(n.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
 		n.putMany(0, 5, validFields)
 		n.start()
@@ -265,13 +265,13 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.start()
 		n.wantCounts(9, 1)
 		n.putMany(10, 12, validFields)
-		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.retryAll()
 		n.takeOver()
 		n.start()
 		n.wantCounts(9, 1)
 		s := n.status()
-		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.store.Record().Open != 0 {
+		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().Open != 0 {
 			t.Fatalf("unexpected status %+v", s)
 		}
 		advanceClock(time.Until(s.NextTry))
@@ -308,7 +308,7 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 	for range etldef.TransformsMax {
 		now := time.Now()
 		p = append(p, etl.TransformProgress{
-			Name: allQuotes[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.TruncateMessage(allQuotes), RanAt: now,
+			Name: allQuotes[:etldef.TransformNameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.TruncateMessage(allQuotes), RanAt: now,
 			NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true,
 			LastError: etl.Failure{At: now, Message: etl.TruncateMessage(allQuotes)},
 			Mark: etl.Mark{

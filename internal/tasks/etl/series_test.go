@@ -16,10 +16,10 @@ import (
 
 // The destination refuses the second entry of a time series, so the document gets a dead letter. A
 // later write to the document must not simply remove that dead letter, or the entry would be lost.
-func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
+func TestRun_ResendsFailedSeriesChangeWhenItsDocumentChanges(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.EtlType, n.def.Queues, n.def.Transforms[0].Script = connection.Raven, nil, ""
-		hasEntry := func(c *load.Change) bool {
+		hasSecondEntry := func(c *load.Change) bool {
 			series := c.Series
 			for _, row := range c.Rows {
 				series = slices.Concat(series, row.Series)
@@ -32,15 +32,15 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 		n.appendEntry(1)
 		n.start()
 		advanceClock(time.Second)
-		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Refuses = hasSecondEntry })
 		n.appendEntry(2)
 		if advanceClock(time.Second); len(n.deadLetters()) != 1 {
 			n.t.Fatalf("dead letters = %v, want one", n.deadLetters())
 		}
-		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.destination.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.put("orders/1", `"N":2`)
 		advanceClock(time.Minute)
-		if !slices.ContainsFunc(n.store.Record().Deliveries, func(d loadtest.Delivery) bool { return hasEntry(&d.Change) }) || len(n.deadLetters()) != 0 {
+		if !slices.ContainsFunc(n.destination.Record().Deliveries, func(d loadtest.Delivery) bool { return hasSecondEntry(&d.Change) }) || len(n.deadLetters()) != 0 {
 			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.deadLetters())
 		}
 	})

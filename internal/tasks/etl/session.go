@@ -22,9 +22,9 @@ type session struct {
 	sequence uint64 // the current Mark.Sequence
 	// Sequence of the last checkpoint that the destination confirmed; saved as
 	// TransformProgress.Loaded
-	confirmed       uint64
-	counter         deadletter.Counter
-	deadLettersLeft int // at least this many more dead letters fit below the limit; at 0 they are counted again
+	confirmedSequence uint64
+	deadLetterCounter deadletter.Counter
+	deadLettersLeft   int // at least this many more dead letters fit below the limit; at 0 they are counted again
 	// lastFailure is the error of the last document that became a dead letter.
 	lastFailure string
 }
@@ -50,12 +50,12 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 		return err
 	}
 	source := w.pipe.transformer.Source()
-	source.PositionBytes = s.positionBytesMax()
+	source.PositionBytes = s.transformPositionBytesMax()
 	if s.cursor, err = feed.Open(w.options.DB, source, position, w.options.Replicas); err != nil {
 		return err
 	}
 	defer s.cursor.Close()
-	return s.runPipeline(ctx)
+	return s.runReaderAndLoader(ctx)
 }
 
 // retryAfterPause retries all dead letters if this transform had paused the task. That a user has
@@ -102,7 +102,7 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	}
 	s.updateProgress(s.pipe.name, func(progress *TransformProgress) {
 		progress.Guarantee, progress.Note = resumed.Guarantee, truncateMessage(s.task.Connection.RedactText(resumed.Note))
-		if len(mark.Position) <= s.positionBytesMax() {
+		if len(mark.Position) <= s.transformPositionBytesMax() {
 			progress.Mark = mark
 		} else { // the destination's position is too long to save; the next call of advance saves one that fits
 			progress.Processed = mark.Processed
@@ -121,9 +121,9 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 // lost batches, as it may after a failover to a standby. They are then sent again. A destination
 // that has no mark of this epoch is assumed to have lost nothing.
 func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err error) {
-	s.confirmed = cmp.Or(stored.Sequence, saved.Loaded)
+	s.confirmedSequence = cmp.Or(stored.Sequence, saved.Loaded)
 	switch {
-	case s.confirmed < saved.Loaded:
+	case s.confirmedSequence < saved.Loaded:
 		s.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone",
 				s.task.Definition.Name, s.task.Connection.Name),
@@ -131,20 +131,20 @@ func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err 
 		stored.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
 		stored.Position, err = feed.Rewind(stored.Position)
 		return stored, err
-	case stored.supersedes(saved.Mark, s.positionBytesMax()):
+	case stored.supersedes(saved.Mark, s.transformPositionBytesMax()):
 		return stored, nil
 	}
 	return saved.Mark, nil
 }
 
 // transformPositionBytesMax returns this transform's share of positionsBytesMax.
-func (s *session) positionBytesMax() int {
+func (s *session) transformPositionBytesMax() int {
 	return positionsBytesMax / len(s.task.Definition.Transforms)
 }
 
 // runReaderAndLoader runs the reader in a new goroutine, and the loader in the calling one, so that
 // each batch is prepared while the previous one is loaded. It returns when both have stopped.
-func (s *session) runPipeline(ctx context.Context) (err error) {
+func (s *session) runReaderAndLoader(ctx context.Context) (err error) {
 	pipelineCtx, stop := context.WithCancel(ctx)
 	batches := make(chan *batch)
 	var readErr error
@@ -176,7 +176,7 @@ func (s *session) advance(documents int) error {
 		return err
 	}
 	s.updateProgress(s.pipe.name, func(progress *TransformProgress) {
-		progress.Position, progress.Sequence, progress.Loaded, progress.Processed = position, s.sequence, s.confirmed, progress.Processed+int64(documents)
+		progress.Position, progress.Sequence, progress.Loaded, progress.Processed = position, s.sequence, s.confirmedSequence, progress.Processed+int64(documents)
 	})
 	return nil
 }

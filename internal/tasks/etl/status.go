@@ -47,12 +47,12 @@ const missedDeletesNote = "The task was more deletes behind than Replication.Max
 
 // Status returns the status of each transform of a task, given the task's position, which is an
 // encoded Progress. It reads the database for a few milliseconds per transform.
-func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
+func (r *Runner) Status(t state.OngoingTask, position string, isTaskPaused bool) ([]Status, error) {
 	info, err := r.loadTaskInfo(t)
 	if err != nil {
 		return nil, err
 	}
-	list := baseStatuses(info.definition, ParseProgress(position), paused, r.options.Now())
+	list := baseStatuses(info.definition, ParseProgress(position), isTaskPaused, r.options.Now())
 	for i := range list {
 		s := &list[i]
 		if err := r.addMetrics(t, info.sources[i], s); err != nil {
@@ -66,25 +66,25 @@ func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]St
 }
 
 // SavedStatus is like Runner.Status for a node that has no replica, and so has no metrics.
-func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Time) ([]Status, error) {
+func SavedStatus(t state.OngoingTask, position string, isTaskPaused bool, now time.Time) ([]Status, error) {
 	d, err := ParseDefinition(t)
-	return baseStatuses(d, ParseProgress(position), paused, now), err
+	return baseStatuses(d, ParseProgress(position), isTaskPaused, now), err
 }
 
 // baseStatuses returns the statuses as far as the definition and the progress determine them,
 // without metrics.
-func baseStatuses(d etldef.Definition, progress Progress, paused bool, now time.Time) []Status {
+func baseStatuses(d etldef.Definition, progress Progress, isTaskPaused bool, now time.Time) []Status {
 	list := make([]Status, len(d.Transforms))
 	for i, tr := range d.Transforms {
 		s := &list[i]
 		s.TransformProgress = progress.Lookup(tr.Name)
 		s.Name, s.State = tr.Name, Running
 		switch next := NextRun(d.Schedule(), s.TransformProgress); {
-		case paused && s.Paused:
+		case isTaskPaused && s.Paused:
 			s.State, s.Reason, s.NextTry = Paused, s.LastError.Message, time.Time{}
 		case tr.Disabled:
 			s.State, s.Reason, s.NextTry = Paused, "the transform is disabled", time.Time{}
-		case paused:
+		case isTaskPaused:
 			s.State, s.NextTry = Paused, time.Time{}
 		case !s.NextTry.IsZero():
 			s.State, s.Reason = Retrying, s.LastError.Message

@@ -104,19 +104,19 @@ func NextRun(schedule string, s TransformProgress) time.Time {
 func (w *worker) recordFailure(err error) time.Duration {
 	w.failures++
 	wait, now := backoff(w.failures, w.options.Settings.BackoffMax, err), w.options.Now().UTC()
-	text, isNew, isOutage := truncateMessage(w.task.Connection.Redact(err).Error()), false, false
+	text, isFirstFailure, isNewOutage := truncateMessage(w.task.Connection.Redact(err).Error()), false, false
 	w.updateProgress(w.pipe.name, func(s *TransformProgress) {
-		if isNew = s.NextTry.IsZero(); isNew || s.LastError.Message != text {
+		if isFirstFailure = s.NextTry.IsZero(); isFirstFailure || s.LastError.Message != text {
 			s.LastError = Failure{At: now, Message: text}
 		}
-		isOutage = !s.Outage && w.failures >= outageFailuresMin
-		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
+		isNewOutage = !s.Outage && w.failures >= outageFailuresMin
+		s.NextTry, s.Outage = now.Add(wait), s.Outage || isNewOutage
 	})
-	if isNew {
+	if isFirstFailure {
 		w.options.Logger.Warn("ETL task failed to load and will retry", "db", w.options.DB.Name(), "task", w.task.Definition.Name,
 			"transform", w.pipe.name, "err", text)
 	}
-	if isOutage {
+	if isNewOutage {
 		w.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name),
 		})

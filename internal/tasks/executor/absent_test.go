@@ -87,7 +87,7 @@ func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 		wantIndexesAfter := func(d time.Duration, want string) {
 			t.Helper()
 			<-time.After(d)
-			n.must(n.db.Indexes().DropProvisional())
+			n.must(n.db.Indexes().DropUnusedProvisional())
 			n.wantIndexes(want)
 		}
 		n.wantResultCount("from Shops order by Closed", 3)

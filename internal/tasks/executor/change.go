@@ -59,7 +59,7 @@ type Update struct {
 	Change
 	IgnoreStepLimit bool // lift the limit on the script's steps
 
-	script patch.Request // the patch for each document, without the ID
+	patchTemplate patch.Request // the patch for each document, without the ID
 }
 
 // Update returns the operation for a query with an update clause. It returns the errors of
@@ -73,7 +73,7 @@ func (e *Executor) Update(source Source, req Request) (*Update, error) {
 	if err != nil {
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	u := &Update{script: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
+	u := &Update{patchTemplate: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
 	u.Change = Change{
 		StaleTimeout: WaitMax, query: &Query{Request: req, Plan: planned.Plan, Source: source, executor: e},
 		command: func(id string) database.Command { return u.newPatch(id) }, locateError: planned.RelocateError,
@@ -82,7 +82,7 @@ func (e *Executor) Update(source Source, req Request) (*Update, error) {
 }
 
 func (u *Update) newPatch(id string) *database.Patch {
-	c := &database.Patch{In: u.script}
+	c := &database.Patch{In: u.patchTemplate}
 	c.In.ID, c.In.IgnoreStepLimit = id, u.IgnoreStepLimit
 	return c
 }
@@ -140,7 +140,7 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 func (c *Change) Run(ctx context.Context, report func(Progress)) (total int64, err error) {
 	r := &changeRun{Change: c, report: report}
 	err = r.run(ctx)
-	return r.changedCount, c.locateError(err)
+	return r.processedCount, c.locateError(err)
 }
 
 // changeRun holds the state of one call of Change.Run.
@@ -150,8 +150,8 @@ type changeRun struct {
 	matches    idList
 	writeStart time.Time // when writing started
 
-	mu           sync.Mutex // guards processedCount, and is held during calls of OnChanged
-	changedCount int64
+	mu             sync.Mutex // guards processedCount, and is held during calls of OnChanged
+	processedCount int64
 }
 
 func (r *changeRun) run(ctx context.Context) error {
@@ -172,7 +172,7 @@ func (r *changeRun) run(ctx context.Context) error {
 			stop(err)
 		}
 	})
-	for range changeWriters {
+	for range changeWorkers {
 		workers.Go(func() {
 			for ids := range batches {
 				total, err := r.write(ctx, ids)
@@ -276,13 +276,13 @@ func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err e
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.changedCount += int64(len(ids))
+	r.processedCount += int64(len(ids))
 	if r.OnChanged != nil {
 		for _, c := range batch.Commands {
 			r.OnChanged(newChangeResult(c))
 		}
 	}
-	return r.changedCount, nil
+	return r.processedCount, nil
 }
 
 func newChangeResult(c database.Command) ChangeResult {

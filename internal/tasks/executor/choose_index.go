@@ -37,7 +37,7 @@ func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bo
 // the error, in snapshot. past is the document snapshot that the query reads, or nil for the
 // latest. An index can be replaced at any time by one with more fields or a newer definition;
 // readIndex then retries with the replacement.
-func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
+func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, openSnapshot func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // A retry is rarely needed twice in a row, so this many indicate a fault.
 	absent := absentFields{snapshot: past}
 	defer absent.reset()
@@ -49,7 +49,7 @@ func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *st
 			return
 		}
 		if snapshot.err == nil {
-			snapshot.snapshot, snapshot.err = read(idx)
+			snapshot.snapshot, snapshot.err = openSnapshot(idx)
 		}
 		// A field that was absent has appeared in a document. Retry with that field indexed. This
 		// happens at most once for each field, so it does not count as a try.
@@ -105,7 +105,7 @@ func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, 
 		absent.paths = nil
 	}
 	need = need.Without(absent.paths)
-	idx, missing := set.Find(need)
+	idx, missingDefinition := set.Find(need)
 	if idx != nil {
 		return idx, nil
 	}
@@ -114,11 +114,11 @@ func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, 
 			return idx, err
 		}
 	}
-	if err := q.executor.createAutoIndex(ctx, q.Source.DB, missing); err != nil {
+	if err := q.executor.createAutoIndex(ctx, q.Source.DB, missingDefinition); err != nil {
 		return nil, err
 	}
-	if idx, missing = set.Find(need); idx == nil {
-		return nil, &index.RemovedError{Name: missing.Name}
+	if idx, missingDefinition = set.Find(need); idx == nil {
+		return nil, &index.RemovedError{Name: missingDefinition.Name}
 	}
 	return idx, nil
 }

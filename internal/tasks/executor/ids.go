@@ -106,15 +106,15 @@ func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identi
 	if err != nil {
 		return err
 	}
-	next := make([]int64, len(cmd.Takes))
+	lastAssigned := make([]int64, len(cmd.Takes))
 	for i, take := range cmd.Takes {
-		next[i] = result.Numbers[i] - take.Count
+		lastAssigned[i] = result.Numbers[i] - take.Count
 	}
 	for _, p := range identityPuts {
 		i := takeIndex[strings.ToLower(p.identity)]
-		next[i]++
+		lastAssigned[i]++
 		prefix := strings.TrimSuffix(p.identity, "|") + string(rune(p.put.In.Separator))
-		p.put.In.ID = prefix + strconv.FormatInt(next[i], 10)
+		p.put.In.ID = prefix + strconv.FormatInt(lastAssigned[i], 10)
 	}
 	return nil
 }

@@ -34,8 +34,8 @@ func TestDo_CompletesIDs(t *testing.T) {
 	if put.Out.ID != "users-5" {
 		t.Errorf("ID with another separator = %q, want users-5", put.Out.ID)
 	}
-	missing := &database.Put{In: docstore.Put{ID: "users/2", Expected: docstore.Missing(), Data: n.parse(`{}`)}}
-	if _, conflict := errors.AsType[*docstore.ConflictError](n.Do(t.Context(), n.db, missing)); !conflict {
+	putIfAbsent := &database.Put{In: docstore.Put{ID: "users/2", Expected: docstore.Missing(), Data: n.parse(`{}`)}}
+	if _, conflict := errors.AsType[*docstore.ConflictError](n.Do(t.Context(), n.db, putIfAbsent)); !conflict {
 		t.Error("a put with an explicit ID of an existing document did not return a ConflictError")
 	}
 }

@@ -57,12 +57,12 @@ func (s *IndexSnapshot) close() {
 // obtains from viewDocuments. If the collection had no documents, fn gets an empty index, which is
 // stale if a document has been written since.
 func (s *IndexSnapshot) view(
-	view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error,
+	viewDocuments func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error,
 ) error {
 	if s.err != nil {
 		return s.err
 	}
-	return view(func(tx *storage.ReadTx) error {
+	return viewDocuments(func(tx *storage.ReadTx) error {
 		if s.emptyIndexName != "" {
 			written, err := db.Store.ChangeFeed().HasChangesSince(tx, s.emptyCollection, 0, math.MaxInt64)
 			if err != nil {
@@ -83,7 +83,7 @@ func (s *IndexSnapshot) view(
 			Fields: s.snapshot.Fields(), OnExtensions: s.snapshot.OnExtensions(), Temporary: s.snapshot.IsTemporary(),
 		}
 		if s.snapshot.IsMapReduce() {
-			db.Index.Group = s.snapshot.ResultFinder()
+			db.Index.FindReduceResult = s.snapshot.ResultFinder()
 		}
 		return fn(tx, db)
 	})

@@ -23,7 +23,7 @@ const (
 	// waiting for that transaction, and one running its scripts.
 	changeBatchSize  = 256
 	changeBatchBytes = 2 << 20
-	changeWriters    = 4
+	changeWorkers    = 4
 	// matchBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
 	// about five million.
 	matchBytesMax = 128 << 20

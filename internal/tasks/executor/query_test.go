@@ -96,7 +96,7 @@ func TestQuery_CanBeKilled(t *testing.T) {
 
 // Queries that read the same document snapshot share the indexes that were opened before it was
 // taken.
-func TestIndexSnapshotSet_OpensEachIndexOnce(t *testing.T) {
+func TestIndexSnapshotSet_SharesNewestSnapshotOfEachIndex(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
 	var snapshots executor.IndexSnapshotSet

@@ -48,7 +48,7 @@ func (v Values) View(fn func(index.CompareExchangeSnapshot) error) error {
 
 // LastChange returns the Raft log index of the last change to any value of the database, or a later
 // index. A snapshot that is opened now may not include that change yet.
-func (v Values) LastChange() uint64 { return v.cluster.ValuesChanged(v.id) }
+func (v Values) LastChange() uint64 { return v.cluster.LastValueChangeIndex(v.id) }
 
 // valuesSnapshot adapts a values.View to index.CompareExchangeSnapshot.
 type valuesSnapshot struct{ *values.View }

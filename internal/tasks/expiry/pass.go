@@ -39,7 +39,7 @@ func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now tim
 		if err := db.Do(ctx, &cmd); err != nil {
 			return done, err
 		}
-		done += int64(cmd.Done)
+		done += int64(cmd.Processed)
 	}
 }
 

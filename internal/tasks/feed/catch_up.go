@@ -122,8 +122,8 @@ func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 		return nil, err
 	}
 	authored, err := store.AuthoredVector(tx)
-	isFormer := func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag }
-	return changevector.Merge(known, slices.DeleteFunc(authored, isFormer)), err
+	isReplicaEntry := func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag }
+	return changevector.Merge(known, slices.DeleteFunc(authored, isReplicaEntry)), err
 }
 
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a

@@ -312,9 +312,9 @@ func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 		c := cursor{opened, a}
 		a.put("Items", "a")
 		c.wantIDs("a")
-		early := feed.ChangeVector(c.position())
+		cutBeforeReplication := feed.ChangeVector(c.position())
 		replicated, woken := startAsync(t, c.AwaitReplication), startAsync(t, c.Await)
-		if early != "" || replicated() || woken() {
+		if cutBeforeReplication != "" || replicated() || woken() {
 			t.Error("the cursor did not wait for the other replica")
 		}
 		if others.set(1, true); !replicated() || !woken() || feed.ChangeVector(c.position()) == "" {

@@ -19,7 +19,7 @@ func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
 		}
 	}
 	if t := f.tasks[task.Name]; t.position.epoch != 0 {
-		return db.Do(ctx, setBookmarks{t.key: t.etag})
+		return db.Do(ctx, setBookmarks{t.bookmarkKey: t.etag})
 	}
 	return nil
 }

@@ -55,8 +55,8 @@ func (s Source) extensionSteps(tx storage.Tx, store *bundle.Store, after int64) 
 		for change, err := range store.Feed(tx, after, kinds) {
 			var next step
 			if err == nil {
-				id, _ := change.Owner()
-				next, err = s.ownerStep(tx, store, id)
+				id, _ := change.DocumentAndSeries()
+				next, err = s.owningDocumentStep(tx, store, id)
 			}
 			next.etag, next.extension = change.Etag, &change
 			if !yield(&next, err) || err != nil {
@@ -68,7 +68,7 @@ func (s Source) extensionSteps(tx storage.Tx, store *bundle.Store, after int64) 
 
 // owningDocumentStep returns the step of the document that an extension row belongs to. Its doc is
 // nil if the document is not in the source.
-func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
+func (s Source) owningDocumentStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
 	if found, ok, err := s.latestStep(tx, store, id); err != nil || ok {
 		return found, err
 	}
@@ -96,7 +96,7 @@ func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
 		return nil
 	}
 	if row.ExtensionChange = change; step.extension.Kind != bundle.Counters {
-		_, change.Series = step.extension.Owner()
+		_, change.Series = step.extension.DocumentAndSeries()
 		change.From, change.To, err = step.extension.Span()
 		return err
 	}

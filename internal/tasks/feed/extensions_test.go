@@ -90,9 +90,9 @@ func TestCursor_RedeliversCountersAfterOwnerChange(t *testing.T) {
 
 	a.increment("x")
 	a.send(c, noLimit, false)
-	open := first.read(noLimit)
+	openRows := first.read(noLimit)
 	c.openCursor(multiSource, first.position()).wantTotals(2)
-	first.Done(open[0].Etag)
+	first.Done(openRows[0].Etag)
 	position := first.position()
 	c.openCursor(multiSource, position).wantTotals()
 	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: multiSource, Position: position}))

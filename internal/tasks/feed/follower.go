@@ -70,7 +70,7 @@ func (f *Follower) Close() {
 	f.stop()
 	f.wg.Wait()
 	for _, t := range f.tasks {
-		t.release()
+		t.closeConsumer()
 	}
 }
 
@@ -139,7 +139,7 @@ func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err
 		errs = append(errs, t.update(ctx, task))
 	}
 	for _, t := range before {
-		t.release()
+		t.closeConsumer()
 	}
 	bookmarks := setBookmarks{}
 	for _, task := range tasks {
@@ -167,7 +167,7 @@ func (f *Follower) saveAndCleanUp(ctx context.Context, bookmarks setBookmarks) e
 		keys, err := f.options.DB.Store().Bookmarks(tx)
 		used := map[bundle.BookmarkKey]bool{}
 		for _, t := range f.tasks {
-			used[t.key], used[overdueKey(t.key)] = true, true
+			used[t.bookmarkKey], used[overdueKey(t.bookmarkKey)] = true, true
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key bundle.BookmarkKey) bool { return used[key] }) {
 			bookmarks[key] = 0

@@ -49,7 +49,7 @@ type mirrorModel struct {
 // selects the smallest size limit for positions.
 func newMirrorModel(t *testing.T, seed uint64) *mirrorModel {
 	t.Helper()
-	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docs: []int{2, 8}[seed%2]}
+	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docCount: []int{2, 8}[seed%2]}
 	m.source = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true, TimeSeries: true, PositionBytes: []int{0, 0, 1}[seed%3]}
 	m.cursor = m.replicas[0].openCursor(m.source, "")
 	t.Cleanup(func() {
@@ -69,7 +69,7 @@ func (m *mirrorModel) run() {
 		m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.moveOwnership,
 	}
 	if m.rand.IntN(3) == 0 {
-		actions = append(actions, m.keepConflicts)
+		actions = append(actions, m.chooseConflictPolicy)
 	}
 	actions = append(actions, slices.Repeat([]func(){m.send}, 8)...)
 	for range 40 + m.rand.IntN(200) { // vary the length, because later writes can mask a missed row
@@ -78,7 +78,7 @@ func (m *mirrorModel) run() {
 	m.converge()
 	m.deliverSome(noLimit)
 	m.cursor.r.view(func(tx *storage.ReadTx) {
-		for i := range m.docs {
+		for i := range m.docCount {
 			id := fmt.Sprint("docs/", i)
 			if _, inConflict, _ := m.cursor.r.Store().ChangeFeed().ConflictStep(tx, "", id); inConflict {
 				continue
@@ -86,8 +86,8 @@ func (m *mirrorModel) run() {
 			want := mirroredDoc{}
 			if doc, ok, err := m.cursor.r.Store().Get(tx, id); ok && doc.Collection != "Third" {
 				want["body"] = string(doc.Data.Text())
-				m.setCounters(tx, id, want)
-				m.setEntries(tx, id, want, timeseries.InstantMin, timeseries.InstantMax)
+				m.copyCounters(tx, id, want)
+				m.copyEntries(tx, id, want, timeseries.InstantMin, timeseries.InstantMax)
 			} else {
 				must(m.t, err)
 			}
@@ -97,9 +97,9 @@ func (m *mirrorModel) run() {
 		}
 	})
 	m.sync()
-	m.saved = m.cursor.position()
+	m.savedPosition = m.cursor.position()
 	for _, r := range m.replicas {
-		for _, row := range r.openCursor(m.source, m.saved).read(noLimit) {
+		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
 			if row.ExtensionChange != nil && !m.degraded && docstore.Contains(r.knownVector(), m.cursor.r.knownVector()) {
 				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.ExtensionChange)
 			}
@@ -164,7 +164,7 @@ func (m *mirrorModel) moveOwnership() {
 		m.replicas[(i+1)%3].send(m.replicas[i], noLimit, true)
 		m.logf("%s is lost", old.tag)
 	}
-	m.cursor = m.anyReplica().openCursor(m.source, m.saved)
+	m.cursor = m.anyReplica().openCursor(m.source, m.savedPosition)
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 }
 
@@ -182,7 +182,7 @@ func (m *mirrorModel) deliverSome(limit int) {
 			limit--
 		}
 	})
-	m.saved = m.cursor.position()
+	m.savedPosition = m.cursor.position()
 }
 
 // apply updates the mirror with a row, as an ETL task and its destination would:
@@ -215,12 +215,12 @@ func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 		if maps.DeleteFunc(doc, func(name, _ string) bool { return name[0] == 'c' }); row.Extensions.TimeSeries == nil {
 			maps.DeleteFunc(doc, isEntry)
 		}
-		m.setCounters(tx, row.ID, doc)
+		m.copyCounters(tx, row.ID, doc)
 	}
 	if (extension == nil || extension.Series != "") && !slices.ContainsFunc(slices.Collect(maps.Keys(doc)), func(name string) bool { return isEntry(name, "") }) {
 		missed, err := m.cursor.r.Store().SeriesWrittenBefore(tx, row.ID, "s", row.Etag)
 		if must(m.t, err); missed {
-			m.setEntries(tx, row.ID, doc, timeseries.InstantMin, timeseries.InstantMax)
+			m.copyEntries(tx, row.ID, doc, timeseries.InstantMin, timeseries.InstantMax)
 		}
 	}
 	if extension == nil {
@@ -235,12 +235,12 @@ func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 		for at := max(extension.From, 0); extension.Cleared && at <= min(extension.To, 6<<34); at = (at>>34 + 1) << 34 {
 			delete(doc, fmt.Sprint("s", int64(at)))
 		}
-		m.setEntries(tx, row.ID, doc, extension.From, extension.To)
+		m.copyEntries(tx, row.ID, doc, extension.From, extension.To)
 	}
 }
 
 // copyCounters copies the current counters of a document from the owner's database to doc.
-func (m *mirrorModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
+func (m *mirrorModel) copyCounters(tx storage.Tx, id string, doc mirroredDoc) {
 	for c, err := range m.cursor.r.Store().Counters(tx, id) {
 		must(m.t, err)
 		doc[c.Name] = fmt.Sprint(c.Total)
@@ -249,7 +249,7 @@ func (m *mirrorModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
 
 // copyEntries copies the entries of a document's series in [from, to] from the owner's database to
 // doc.
-func (m *mirrorModel) setEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
+func (m *mirrorModel) copyEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
 	view, _, ok, err := m.cursor.r.Store().StoredSeries(tx, id, "s")
 	if must(m.t, err); !ok {
 		return

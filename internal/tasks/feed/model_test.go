@@ -47,14 +47,14 @@ func TestModel(t *testing.T) {
 // confirmed once a position has been saved after that. Documents are chosen from docCount IDs.
 type model struct {
 	*group
-	rand   *rand.Rand
-	source feed.Source
-	docs   int
+	rand     *rand.Rand
+	source   feed.Source
+	docCount int
 
-	cursor   cursor
-	openRows []feed.Row
-	unsaved  []feed.Row // done, but not yet covered by a saved position
-	saved    string
+	cursor        cursor
+	openRows      []feed.Row
+	unsaved       []feed.Row // done, but not yet covered by a saved position
+	savedPosition string
 
 	clusterTxs []*database.ApplyClusterTx
 	// a replica was lost, and the others may not have converged since; no further replica is lost
@@ -86,7 +86,7 @@ func rowVersion(row feed.Row) docVersion { return docVersion{row.ID, row.ChangeV
 func newModel(t *testing.T, seed uint64) *model {
 	t.Helper()
 	m := &model{
-		group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{},
+		group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docCount: []int{6, 40}[seed%2], readAt: map[int64]int{},
 		latest: map[string]delivery{}, written: map[string]bool{}, handled: map[docVersion]bool{},
 		confirmed: map[docVersion]*feed.Cursor{},
 	}
@@ -94,7 +94,7 @@ func newModel(t *testing.T, seed uint64) *model {
 		{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true},
 	}[seed%5]
 	for _, r := range m.replicas {
-		m.configure(r)
+		m.enableRevisionsIfNeeded(r)
 	}
 	m.cursor = m.replicas[0].openCursor(m.source, "")
 	t.Cleanup(func() {
@@ -105,7 +105,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	return m
 }
 
-func (m *model) configure(r *replica) {
+func (m *model) enableRevisionsIfNeeded(r *replica) {
 	if m.source.Revisions {
 		r.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	}
@@ -117,7 +117,7 @@ func (m *model) logf(format string, args ...any) {
 
 func (m *model) anyReplica() *replica { return m.replicas[m.rand.IntN(len(m.replicas))] }
 
-func (m *model) anyID() string { return fmt.Sprint("docs/", m.rand.IntN(m.docs)) }
+func (m *model) anyID() string { return fmt.Sprint("docs/", m.rand.IntN(m.docCount)) }
 
 func (m *model) run() {
 	actions := []struct {
@@ -131,7 +131,7 @@ func (m *model) run() {
 		{4, m.applyClusterTx},
 		{2, m.skipEtags},
 		{5, m.startEpoch},
-		{1, m.keepConflicts},
+		{1, m.chooseConflictPolicy},
 		{30, m.send},
 		{12, m.read},
 		{14, m.handle},
@@ -234,7 +234,7 @@ func (startEpochCommand) SizeBytes() int { return 0 }
 
 // chooseConflictPolicy randomly makes a replica either keep all conflicts open or resolve them as
 // they arrive.
-func (m *model) keepConflicts() {
+func (m *model) chooseConflictPolicy() {
 	r, keeps := m.anyReplica(), m.rand.IntN(2) == 0
 	r.Store().SetKeptConflicts(&docstore.KeptConflicts{All: keeps})
 	m.logf("%s keeps conflicts: %t", r.tag, keeps)
@@ -264,7 +264,7 @@ func (m *model) readSome(limit int) {
 		// cursor. A departure may be too, because its vector belongs to a document in another
 		// collection.
 		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
-		if confirmedBy := m.confirmed[rowVersion(row)]; confirmedBy != nil && !(confirmedBy == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
+		if confirmedBy := m.confirmed[rowVersion(row)]; confirmedBy != nil && !(confirmedBy == m.cursor.Cursor && isRewritten) && !m.isDeparture(row) {
 			m.t.Fatalf("%v was confirmed, but delivered again", rowVersion(row))
 		}
 		m.openRows, m.readAt[row.Etag] = append(m.openRows, row), len(m.trace)
@@ -273,7 +273,7 @@ func (m *model) readSome(limit int) {
 
 // isDeparture reports whether row is a delete only because its document has moved to another
 // collection.
-func (m *model) hasLeft(row feed.Row) (left bool) {
+func (m *model) isDeparture(row feed.Row) (left bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, m.source.Collection, row.ID)
 		must(m.t, err)
@@ -304,7 +304,7 @@ func (m *model) handle() {
 
 // save saves the cursor's position, which confirms all rows that are done.
 func (m *model) save() {
-	m.saved = m.cursor.position()
+	m.savedPosition = m.cursor.position()
 	for _, row := range m.unsaved {
 		m.confirmed[rowVersion(row)] = m.cursor.Cursor
 		if at := m.readAt[row.Etag]; at > m.latest[row.ID].traceLine {
@@ -312,7 +312,7 @@ func (m *model) save() {
 		}
 	}
 	m.unsaved = nil
-	m.logf("saved %s", feed.ChangeVector(m.saved))
+	m.logf("saved %s", feed.ChangeVector(m.savedPosition))
 }
 
 func (m *model) rewind() {
@@ -324,7 +324,7 @@ func (m *model) rewind() {
 // follow lets a random replica write a bookmark for the saved position, as its Follower would.
 func (m *model) follow() {
 	r := m.anyReplica()
-	must(m.t, feed.FollowOnce(m.t.Context(), r.DB, feed.Task{Name: "task", Source: m.source, Position: m.saved}))
+	must(m.t, feed.FollowOnce(m.t.Context(), r.DB, feed.Task{Name: "task", Source: m.source, Position: m.savedPosition}))
 	m.logf("%s follows", r.tag)
 }
 
@@ -335,11 +335,11 @@ func (m *model) moveOwnership() {
 		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
-		m.configure(m.replicas[i])
+		m.enableRevisionsIfNeeded(m.replicas[i])
 		m.replicas[(i+1)%3].send(m.replicas[i], noLimit, true)
 		m.logf("%s is lost", old.tag)
 	}
-	m.cursor, m.openRows, m.unsaved = m.anyReplica().openCursor(m.source, m.saved), nil, nil
+	m.cursor, m.openRows, m.unsaved = m.anyReplica().openCursor(m.source, m.savedPosition), nil, nil
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 	// Forget the confirmed versions that the new owner lacks. A real acknowledgment would have
 	// waited until the live replicas had them.
@@ -373,19 +373,19 @@ func (m *model) finish() {
 	}
 	m.save()
 	for _, row := range m.cursor.r.openCursor(m.source, "").read(noLimit) {
-		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) &&
+		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.isDeparture(row) &&
 			changevector.Compare(parseVector(last), parseVector(row.ChangeVector)) == changevector.Before {
 			m.t.Errorf("the consumer is left with %s instead of %v", last, rowVersion(row))
 		}
-		if !m.handled[rowVersion(row)] && !(m.hasLeft(row) && m.sawDelete(row.ID)) && !m.isLateRevision(row) {
+		if !m.handled[rowVersion(row)] && !(m.isDeparture(row) && m.handledDeleteAfterEachVersion(row.ID)) && !m.isLateRevision(row) {
 			m.t.Errorf("%v was missed", rowVersion(row))
 		}
 	}
 	m.sync()
 	m.save()
 	for _, r := range m.replicas {
-		for _, row := range r.openCursor(m.source, m.saved).read(noLimit) {
-			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.hasLeft(row) && docstore.Contains(r.knownVector(), parseVector(row.ChangeVector)) {
+		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
+			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.isDeparture(row) && docstore.Contains(r.knownVector(), parseVector(row.ChangeVector)) {
 				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, rowVersion(row))
 			}
 		}
@@ -395,7 +395,7 @@ func (m *model) finish() {
 // handledDeleteAfterEachVersion reports whether every handled version of a document was followed by
 // a handled delete. It is used for departures, which cannot be looked up in m.handled, because the
 // vector of a departure changes with the document.
-func (m *model) sawDelete(id string) bool {
+func (m *model) handledDeleteAfterEachVersion(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted
 		for deletion := range m.handled {

@@ -56,8 +56,8 @@ type version struct {
 }
 
 // stepVersion returns the version of a step. The result is valid until vectorParser is used again.
-func stepVersion(step *docstore.Step, p *parser) (version, error) {
-	v, err := p.parse(step.Vector())
+func stepVersion(step *docstore.Step, vectorParser *parser) (version, error) {
+	v, err := vectorParser.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
 	return version{vector: v, departure: step.Kind == docstore.StepLeft, local: isEmpty || step.Flags()&docstore.Artificial != 0}, err
 }

@@ -67,10 +67,10 @@ func (g *group) newReplica(tag string, disk *memfs.FS) *replica {
 	return r
 }
 
-func (r *replica) open(id string) {
+func (r *replica) open(databaseID string) {
 	var err error
 	r.DB, err = database.Open(database.Options{
-		Name: "db", Dir: "db", FS: r.disk, NodeTag: r.tag, DatabaseID: id, Now: r.g.now, Rand: rand.New(rand.NewPCG(1, 2)),
+		Name: "db", Dir: "db", FS: r.disk, NodeTag: r.tag, DatabaseID: databaseID, Now: r.g.now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Storage: database.StorageOptions{ManualFlush: true, JournalBytesMin: 64 << 10, JournalBytesMax: 1 << 20},
 	})
 	must(r.g.t, err)
@@ -169,17 +169,17 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 			*position = last
 			return true
 		}
-		isOwn := func(_ bundle.Change, v changevector.Vector) bool {
+		isMissingOwnWrite := func(_ bundle.Change, v changevector.Vector) bool {
 			return !docstore.Contains(receiverKnown, v.OfReplica(r.tag, r.ID()))
 		}
-		if !collectChanges(&cmd.To.Own, isOwn) {
+		if !collectChanges(&cmd.To.Own, isMissingOwnWrite) {
 			return
 		}
 		r.replicatedTo[to] = last
 		cmd.Known, err = store.WrittenVector(tx)
 		must(t, err)
 		if relay && collectChanges(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
-			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(receiverKnown, v)
+			return c.IsLate() || !isMissingOwnWrite(c, v) && !docstore.Contains(receiverKnown, v)
 		}) {
 			cmd.Known, err = store.KnownVector(tx)
 			must(t, err)

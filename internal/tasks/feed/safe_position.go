@@ -28,7 +28,7 @@ type lookahead struct {
 	scannedUpTo   int64 // rows up to this etag were scanned
 	parser        parser
 	limiter       limiter
-	watermarks    []watermarks
+	watermarks    []replicaWatermarks
 	stragglers    []trackedRow
 	lastDeparture int64 // etag of the last row whose document left the collection
 }
@@ -36,7 +36,7 @@ type lookahead struct {
 // replicaWatermarks holds the limits that unread rows put on one replica's entry in a cut. The
 // limits are ascending, so the first remaining one is the minimum, as in a sliding-window minimum
 // queue.
-type watermarks struct {
+type replicaWatermarks struct {
 	replica changevector.Entry
 	marks   []watermark
 }
@@ -44,25 +44,25 @@ type watermarks struct {
 // watermark is the lowest limit among rowCount unread rows. It applies until the cursor has read
 // the row with untilEtag.
 type watermark struct {
-	limit, until int64
-	rows         int
+	limit, untilEtag int64
+	rowCount         int
 }
 
 // add records the limit of the row with the given etag. The new limit outlasts all earlier ones, so
 // it replaces every watermark that is not lower. Otherwise, to save memory, the row may share the
 // last watermark, which keeps the cut slightly lower than necessary. The n-th watermark takes up to
 // n/4 rows, so the number of watermarks grows with the square root of the number of rows.
-func (w *watermarks) add(limit, etag int64) {
+func (w *replicaWatermarks) add(limit, etag int64) {
 	n := len(w.marks)
 	for n > 0 && w.marks[n-1].limit >= limit {
 		n--
 	}
-	if n > 0 && n == len(w.marks) && w.marks[n-1].rows < n/4 {
-		w.marks[n-1].until = etag
-		w.marks[n-1].rows++
+	if n > 0 && n == len(w.marks) && w.marks[n-1].rowCount < n/4 {
+		w.marks[n-1].untilEtag = etag
+		w.marks[n-1].rowCount++
 		return
 	}
-	w.marks = append(w.marks[:n], watermark{limit: limit, until: etag, rows: 1})
+	w.marks = append(w.marks[:n], watermark{limit: limit, untilEtag: etag, rowCount: 1})
 }
 
 // add records what the unread pending row with the given etag requires of a cut: an exception if it
@@ -80,23 +80,23 @@ func (l *lookahead) add(etag int64, v version) {
 		l.stragglers = append(l.stragglers, trackedRow{etag: etag, version: version{vector: slices.Clone(v.vector)}})
 		return
 	}
-	i := slices.IndexFunc(l.watermarks, func(s watermarks) bool { return sameReplica(s.replica, limit) })
+	i := slices.IndexFunc(l.watermarks, func(s replicaWatermarks) bool { return sameReplica(s.replica, limit) })
 	if i < 0 {
-		i, l.watermarks = len(l.watermarks), append(l.watermarks, watermarks{replica: limit})
+		i, l.watermarks = len(l.watermarks), append(l.watermarks, replicaWatermarks{replica: limit})
 	}
 	l.watermarks[i].add(limit.Etag, etag)
 }
 
 // discardUpTo discards the information about rows that have been read.
-func (l *lookahead) discardUpTo(upTo int64) {
-	l.scannedUpTo = max(l.scannedUpTo, upTo)
-	l.stragglers = slices.DeleteFunc(l.stragglers, func(r trackedRow) bool { return r.etag <= upTo })
+func (l *lookahead) discardUpTo(readUpTo int64) {
+	l.scannedUpTo = max(l.scannedUpTo, readUpTo)
+	l.stragglers = slices.DeleteFunc(l.stragglers, func(r trackedRow) bool { return r.etag <= readUpTo })
 	for i := range l.watermarks {
-		for s := &l.watermarks[i]; len(s.marks) > 0 && s.marks[0].until <= upTo; {
+		for s := &l.watermarks[i]; len(s.marks) > 0 && s.marks[0].untilEtag <= readUpTo; {
 			s.marks = s.marks[1:]
 		}
 	}
-	l.watermarks = slices.DeleteFunc(l.watermarks, func(s watermarks) bool { return len(s.marks) == 0 })
+	l.watermarks = slices.DeleteFunc(l.watermarks, func(s replicaWatermarks) bool { return len(s.marks) == 0 })
 }
 
 // cutConstraints collects what pending rows require of a cut: upper limits for its entries,
@@ -118,7 +118,7 @@ func (c *cutConstraints) addLimit(e changevector.Entry) {
 // openRowConstraints returns the constraints from the open rows, and the etag after which rows are
 // unread. It begins a scan: it clears c.needsScan, and passes the vectors that Read has seen on to
 // the lookahead's limiter. The caller must hold c.scanMu.
-func (c *Cursor) openRowConstraints() (constraints cutConstraints, upTo int64) {
+func (c *Cursor) openRowConstraints() (constraints cutConstraints, readUpTo int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.needsScan = false
@@ -144,14 +144,14 @@ func (c *Cursor) scan() (ended bool, err error) {
 	defer c.scanMu.Unlock()
 	// Collect the open rows before taking the snapshot, so that the snapshot has the write that
 	// superseded any row that was dropped before.
-	constraints, upTo := c.openRowConstraints()
-	c.lookahead.discardUpTo(upTo)
+	constraints, readUpTo := c.openRowConstraints()
+	c.lookahead.discardUpTo(readUpTo)
 	err = c.db.View(func(tx *storage.ReadTx) error {
 		last, err := c.db.Store().LastEtag(tx)
 		if err != nil {
 			return err
 		}
-		if ended, err = c.scanUnread(tx, &constraints, upTo, last); err != nil || !ended {
+		if ended, err = c.scanUnread(tx, &constraints, readUpTo, last); err != nil || !ended {
 			return err
 		}
 		known, err := knownVector(tx, c.db.Store())
@@ -174,38 +174,38 @@ func (c *Cursor) scan() (ended bool, err error) {
 // etag of the snapshot. It returns false if it stopped after scanRowsMax rows. If this replica is
 // the only writer, the change vectors of documents follow the local etags, so a limit of readUpTo
 // suffices and no row is read. That shortcut is not used for revisions.
-func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, last int64) (bool, error) {
-	ahead, store := &c.lookahead, c.db.Store()
+func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo, last int64) (bool, error) {
+	unread, store := &c.lookahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {
 		tag, id := store.LastWriter()
-		constraints.addLimit(changevector.Entry{Tag: tag, Etag: upTo, DatabaseID: id})
-		constraints.hasPendingDeparture = constraints.hasPendingDeparture || c.source.Deletes && upTo < last
+		constraints.addLimit(changevector.Entry{Tag: tag, Etag: readUpTo, DatabaseID: id})
+		constraints.hasPendingDeparture = constraints.hasPendingDeparture || c.source.Deletes && readUpTo < last
 		return err == nil, err
 	}
 	if mutation.Is(mutation.ClaimUnread) {
 		return true, nil
 	}
 	rows := 0
-	for step, err := range c.source.steps(tx, store, ahead.scannedUpTo) {
+	for step, err := range c.source.steps(tx, store, unread.scannedUpTo) {
 		if err != nil {
 			return false, err
 		}
-		v, pending, err := c.initial.isPending(c.source, step, &ahead.parser)
+		v, pending, err := c.initial.isPending(c.source, step, &unread.parser)
 		if err != nil {
 			return false, err
 		}
-		if ahead.scannedUpTo = step.etag; pending {
-			ahead.add(step.etag, v)
+		if unread.scannedUpTo = step.etag; pending {
+			unread.add(step.etag, v)
 		}
 		if rows++; rows == scanRowsMax {
 			return false, nil
 		}
 	}
-	ahead.scannedUpTo, constraints.hasPendingDeparture = last, constraints.hasPendingDeparture || ahead.lastDeparture > upTo
-	for _, s := range ahead.watermarks {
+	unread.scannedUpTo, constraints.hasPendingDeparture = last, constraints.hasPendingDeparture || unread.lastDeparture > readUpTo
+	for _, s := range unread.watermarks {
 		constraints.addLimit(changevector.Entry{Tag: s.replica.Tag, Etag: s.marks[0].limit, DatabaseID: s.replica.DatabaseID})
 	}
-	for _, r := range ahead.stragglers {
+	for _, r := range unread.stragglers {
 		constraints.exceptions = append(constraints.exceptions, r.vector)
 	}
 	return true, nil
@@ -219,7 +219,7 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, constraints *cutConstraints) (b
 		return true, nil
 	}
 	seen := 0
-	for versions, err := range c.db.Store().InConflict(tx, "") {
+	for versions, err := range c.db.Store().DocumentsInConflict(tx, "") {
 		if seen += len(versions); err != nil || seen > conflictVersionsMax {
 			return false, err
 		}

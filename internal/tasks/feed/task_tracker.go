@@ -17,9 +17,9 @@ type taskTracker struct {
 	undecodable bool // the position cannot be decoded, so the tracker does not advance
 	parser      parser
 
-	key           bundle.BookmarkKey
-	etag          int64 // no row up to this etag is pending
-	sinceBookmark int   // rows skipped since the last bookmark
+	bookmarkKey       bundle.BookmarkKey
+	etag              int64 // no row up to this etag is pending
+	rowsSinceBookmark int   // rows skipped since the last bookmark
 
 	consumer *database.Consumer // nil unless tombstones are retained for the task
 	// overdue is set while the task has more retained tombstones than HeldTombstonesMax.
@@ -38,19 +38,19 @@ func (t *taskTracker) update(ctx context.Context, task Task) (err error) {
 		t.undecodable = err != nil
 	}
 	if t.task = task; !t.wantsTombstones() {
-		t.release()
+		t.closeConsumer()
 	} else if t.consumer == nil {
-		return t.register(ctx)
+		return t.openConsumer(ctx)
 	}
 	return err
 }
 
-func (t *taskTracker) register(ctx context.Context) (err error) {
+func (t *taskTracker) openConsumer(ctx context.Context) (err error) {
 	t.consumer, err = t.options.DB.OpenConsumer(ctx, t.task.Name)
 	return err
 }
 
-func (t *taskTracker) release() {
+func (t *taskTracker) closeConsumer() {
 	if t.consumer != nil {
 		t.consumer.Close()
 		t.consumer, t.overdue = nil, false
@@ -73,8 +73,8 @@ func (t *taskTracker) advance(ctx context.Context, bookmarks setBookmarks) (more
 	if t.consumer != nil {
 		return more, t.retainTombstones(ctx)
 	}
-	if t.sinceBookmark >= bookmarkRows && t.position.epoch != 0 {
-		bookmarks[t.key], t.sinceBookmark = t.etag, 0
+	if t.rowsSinceBookmark >= bookmarkRows && t.position.epoch != 0 {
+		bookmarks[t.bookmarkKey], t.rowsSinceBookmark = t.etag, 0
 	}
 	return more, nil
 }
@@ -86,13 +86,13 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if key := source.bookmarkKey(t.position.epoch); key != t.key {
-		t.key, t.etag, t.sinceBookmark = key, 0, 0
+	if key := source.bookmarkKey(t.position.epoch); key != t.bookmarkKey {
+		t.bookmarkKey, t.etag, t.rowsSinceBookmark = key, 0, 0
 	}
 	// If listedBound is empty, no later owner can retract anything, so the rows up to closedEtag
 	// are final.
 	if t.etag = max(t.etag, bookmark); len(t.position.listedBound) == 0 && closedEtag > t.etag {
-		t.etag, t.sinceBookmark = closedEtag, t.sinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
+		t.etag, t.rowsSinceBookmark = closedEtag, t.rowsSinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
 	}
 	rows := 0
 	for step, err := range source.steps(tx, store, t.etag) {
@@ -106,7 +106,7 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 			return false, nil
 		}
 		t.etag = step.etag
-		t.sinceBookmark++
+		t.rowsSinceBookmark++
 		if rows++; rows == scanRowsMax {
 			return true, nil
 		}
@@ -122,22 +122,22 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 // consumer as overdue, which allows them to be purged, and records that under overdueKey.
 func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if t.etag < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
-		t.release()
+		t.closeConsumer()
 		if err := t.options.DB.RemoveConsumer(ctx, t.task.Name); err != nil {
 			return err
 		}
-		if err := t.register(ctx); err != nil {
+		if err := t.openConsumer(ctx); err != nil {
 			return err
 		}
 	}
 	held, err := t.consumer.RetainedTombstones()
-	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.sinceBookmark >= bookmarkRows) {
+	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.rowsSinceBookmark >= bookmarkRows) {
 		bookmarks := setBookmarks{}
 		if t.position.epoch != 0 {
-			bookmarks[t.key] = t.etag
+			bookmarks[t.bookmarkKey] = t.etag
 		}
 		if err = t.consumer.Acknowledge(ctx, t.etag, bookmarks); err == nil {
-			t.sinceBookmark = 0
+			t.rowsSinceBookmark = 0
 			held, err = t.consumer.RetainedTombstones()
 		}
 	}
@@ -152,7 +152,7 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
 			"task", t.task.Name, "tombstones", held)
 		if t.position.epoch != 0 { // epoch 0 means that the task has sent nothing yet, so it cannot miss a delete
-			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.key): 1}); err != nil {
+			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.bookmarkKey): 1}); err != nil {
 				return err
 			}
 		}

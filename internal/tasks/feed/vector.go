@@ -39,7 +39,7 @@ func (p *parser) parse(text []byte) (vector, error) {
 func (p *parser) parseCached(text []byte) bool {
 	const digitsMax = 18 // prevents int64 overflow
 	p.parsed = p.parsed[:0]
-	for names := p.replicas; len(text) > 0; names = names[1:] {
+	for candidates := p.replicas; len(text) > 0; candidates = candidates[1:] {
 		colon := bytes.IndexByte(text, ':')
 		dash, etag := colon+1, int64(0)
 		for ; dash < len(text) && text[dash]-'0' <= 9; dash++ {
@@ -49,13 +49,13 @@ func (p *parser) parseCached(text []byte) bool {
 		if digits := dash - colon - 1; colon < 0 || digits == 0 || digits > digitsMax || end > len(text) || text[dash] != '-' {
 			return false
 		}
-		for len(names) > 0 && (names[0].Tag != string(text[:colon]) || names[0].DatabaseID != string(text[dash+1:end])) {
-			names = names[1:]
+		for len(candidates) > 0 && (candidates[0].Tag != string(text[:colon]) || candidates[0].DatabaseID != string(text[dash+1:end])) {
+			candidates = candidates[1:]
 		}
-		if len(names) == 0 {
+		if len(candidates) == 0 {
 			return false
 		}
-		p.parsed = append(p.parsed, changevector.Entry{Tag: names[0].Tag, Etag: etag, DatabaseID: names[0].DatabaseID})
+		p.parsed = append(p.parsed, changevector.Entry{Tag: candidates[0].Tag, Etag: etag, DatabaseID: candidates[0].DatabaseID})
 		if text = text[end:]; len(text) > 0 {
 			if len(text) <= 2 || string(text[:2]) != ", " {
 				return false

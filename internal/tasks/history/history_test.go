@@ -118,11 +118,11 @@ func (m *machine) wantState(want map[string]docState) {
 	}
 }
 
-var contents = []string{"one", "two", "three"}
+var attachmentContents = []string{"one", "two", "three"}
 
 // attachmentContent returns the entry of attachmentContents that has the attachment's hash.
 func attachmentContent(a bundle.Attachment) string {
-	for _, c := range contents {
+	for _, c := range attachmentContents {
 		if a.Hash == sha256.Sum256([]byte(c)) {
 			return c
 		}
@@ -159,7 +159,7 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 			},
 			"attach": func(t *rapid.T) {
 				id, name := drawID(t), rapid.SampledFrom([]string{"a.txt", "b.txt"}).Draw(t, "name")
-				text := rapid.SampledFrom(append([]string{""}, contents...)).Draw(t, "content")
+				text := rapid.SampledFrom(append([]string{""}, attachmentContents...)).Draw(t, "content")
 				if _, ok := latest()[id]; !ok {
 					return
 				}
@@ -195,13 +195,13 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 			},
 			"revert": func(t *rapid.T) {
 				second := rapid.IntRange(0, len(m.states)-1).Draw(t, "second")
-				to := history.RevertOptions{To: baseTime.Add(time.Duration(second) * time.Second), Window: time.Hour}
+				options := history.RevertOptions{To: baseTime.Add(time.Duration(second) * time.Second), Window: time.Hour}
 				m.SetNow(m.Now().Add(time.Second))
 				m.states = append(m.states, m.states[second])
-				_, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
+				_, err := history.RevertTo(context.Background(), m.DB.DB, options, func(history.RevertProgress) {})
 				must(t, err)
 				m.wantState(latest())
-				again, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
+				again, err := history.RevertTo(context.Background(), m.DB.DB, options, func(history.RevertProgress) {})
 				if err != nil || again.Changed != 0 {
 					t.Fatalf("a second RevertTo changed %d documents (error %v), want 0", again.Changed, err)
 				}
@@ -252,9 +252,9 @@ func TestRevertTo_SpansSeveralTransactions(t *testing.T) {
 	m.putMany(documents, 1)
 	m.putMany(documents, 2)
 	m.putMany(documents, 3)
-	done, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(time.Second), Window: time.Hour}, func(history.RevertProgress) {})
-	if want := (history.RevertProgress{Revisions: 3 * documents, Documents: documents, Changed: documents}); done != want || err != nil {
-		t.Errorf("got %+v, %v, want %+v", done, err, want)
+	progress, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(time.Second), Window: time.Hour}, func(history.RevertProgress) {})
+	if want := (history.RevertProgress{Revisions: 3 * documents, Documents: documents, Changed: documents}); progress != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", progress, err, want)
 	}
 }
 
@@ -321,11 +321,11 @@ func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
 	m.MustDo(&database.SaveRevision{ID: "orders/1"})
 	two := int64(2)
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Keep: &two, Disabled: true}}})
-	checkEnforce := func(e docstore.EnforceOptions, removed, users, orders int64) {
+	checkEnforce := func(e docstore.EnforceOptions, wantRemoved, wantUserRevisions, wantOrderRevisions int64) {
 		t.Helper()
-		done, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
-		if err != nil || done.Revisions != removed || m.revisionCount("users/1") != users || m.revisionCount("orders/1") != orders {
-			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", done, err, m.revisionCount("users/1"), m.revisionCount("orders/1"))
+		progress, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
+		if err != nil || progress.Revisions != wantRemoved || m.revisionCount("users/1") != wantUserRevisions || m.revisionCount("orders/1") != wantOrderRevisions {
+			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", progress, err, m.revisionCount("users/1"), m.revisionCount("orders/1"))
 		}
 	}
 	checkEnforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)

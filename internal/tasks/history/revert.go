@@ -77,7 +77,7 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 			}
 			scanned++
 			s.progress.Revisions++
-			if !header.LastModified.After(s.To) || !s.includes(header) {
+			if !header.LastModified.After(s.To) || !s.includesCollectionOf(header) {
 				continue
 			}
 			newest, err := s.db.Store().IsNewestRevision(tx, header, s.newestEtag)
@@ -95,6 +95,6 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 	return ids, err
 }
 
-func (s *revertScan) includes(header docstore.RevisionHeader) bool {
+func (s *revertScan) includesCollectionOf(header docstore.RevisionHeader) bool {
 	return len(s.Collections) == 0 || slices.ContainsFunc(s.Collections, func(c string) bool { return strings.EqualFold(c, header.Collection) })
 }

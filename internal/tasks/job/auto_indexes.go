@@ -25,10 +25,10 @@ const adoptionRetryDelay = 5 * time.Second
 var autoIndexCleanup = Job{
 	Name: "AutoIndexCleanup", Placement: EachNode,
 	FailureMessage: "failed to delete unused auto-indexes",
-	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
+	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		var next time.Duration
 		pass := func(ctx context.Context) (int64, error) {
-			if err := o.DB.Indexes().DropProvisional(); err != nil {
+			if err := o.DB.Indexes().DropUnusedProvisional(); err != nil {
 				return 0, err
 			}
 			cmd := state.PutIndexes{Name: o.DB.Name()}
@@ -46,6 +46,6 @@ var autoIndexCleanup = Job{
 			}
 			return int64(len(cmd.Remove)), nil
 		}
-		return Plan{Pass: pass, Next: func() time.Duration { return next }, Wake: o.DB.Indexes().Built()}, nil
+		return Plan{Pass: pass, Next: func() time.Duration { return next }, Wake: o.DB.Indexes().BuiltSignal()}, nil
 	}),
 }

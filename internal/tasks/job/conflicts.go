@@ -23,7 +23,7 @@ var conflictResolution = Job{
 	Name: "ConflictResolution", Placement: OneNode,
 	InvalidConfigMessage: "failed to apply the configuration of conflict resolution",
 	FailureMessage:       "failed to resolve conflicts",
-	Tasks: FromRecord("ConflictSolverConfig", func(o Options, text []byte) (Plan, error) {
+	Definitions: FromRecord("ConflictSolverConfig", func(o Options, text []byte) (Plan, error) {
 		c, err := resolution.Parse(text)
 		if err != nil || c == nil {
 			return Plan{}, err

@@ -13,7 +13,7 @@ import (
 var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove dead letters",
-	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
+	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Interval: time.Minute, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := deadletter.Sweep(ctx, o.DB, o.isTaskDeleted)
 			return int64(removed), err

@@ -10,7 +10,7 @@ import (
 
 // expiration deletes the documents whose @expires time has passed.
 var expiration = Job{
-	Name: "Expiration", Placement: OneNode, Tasks: FromRecord("Expiration", planDueDocuments(docstore.Expiration)),
+	Name: "Expiration", Placement: OneNode, Definitions: FromRecord("Expiration", planDueDocuments(docstore.Expiration)),
 	InvalidConfigMessage: "failed to apply the expiration configuration",
 	FailureMessage:       "failed to delete expired documents",
 }

@@ -16,19 +16,19 @@ import (
 // and by Raft index, never by comparing contents.
 func (s *Set) notifyTasks(ctx context.Context) {
 	var previous *state.State
-	var leaderBefore <-chan struct{}
+	var previousLeaderChanged <-chan struct{}
 	for ctx.Err() == nil {
 		current, changed := s.options.Cluster.Changed()
 		_, leaderChanged := s.options.Cluster.HasLeader()
 		switch {
-		case previous == nil || leaderChanged != leaderBefore || !current.SameOwnersAs(previous):
+		case previous == nil || leaderChanged != previousLeaderChanged || !current.SameOwnersAs(previous):
 			for _, r := range s.runners.Load().list {
 				r.wake()
 			}
 		case !current.OnlyProgressSince(previous.Index):
 			s.wakeChanged(s.databaseTasks(previous), s.databaseTasks(current))
 		}
-		previous, leaderBefore = current, leaderChanged
+		previous, previousLeaderChanged = current, leaderChanged
 		select {
 		case <-changed:
 		case <-leaderChanged:

@@ -133,7 +133,7 @@ func (t *Task) acquire(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		v := t.currentView()
 		if v.shouldRun && v.mode != modeClaimed {
-			t.adopt(v.task, 0)
+			t.adoptSavedProgress(v.task, 0)
 		}
 		if !v.shouldRun || !v.heldByLiveNode {
 			handOverDeadline = time.Time{}
@@ -180,7 +180,7 @@ func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
 		t.progressTerm = term
 	}
 	t.mu.Unlock()
-	t.adopt(v.task, term)
+	t.adoptSavedProgress(v.task, term)
 	level := slog.LevelInfo
 	if t.name.Kind == state.SubscriptionKind { // there may be thousands of subscriptions
 		level = slog.LevelDebug
@@ -210,15 +210,15 @@ func (t *Task) release(ctx context.Context, term uint64) error {
 // progress already continues from saved.Term. claimedTerm is saved.Term if this process has just
 // claimed that term, and 0 otherwise. It becomes t.term, except that 0 does not erase an earlier
 // claim while that term is still current and held.
-func (t *Task) adopt(saved state.Task, claimed uint64) {
-	progress, err := t.options.decode(saved)
+func (t *Task) adoptSavedProgress(saved state.Task, claimedTerm uint64) {
+	progress, err := t.options.decodeProgress(saved)
 	t.mu.Lock()
 	isNew := saved.Term != t.progressTerm
 	if isNew {
 		t.progressTerm, t.progress, t.savedSequence = saved.Term, progress, t.sequence
 	}
-	if isNew || claimed != 0 || saved.Holder == "" {
-		t.term = claimed
+	if isNew || claimedTerm != 0 || saved.Holder == "" {
+		t.term = claimedTerm
 	}
 	t.mu.Unlock()
 	if isNew && err != nil {

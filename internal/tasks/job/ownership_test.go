@@ -60,7 +60,7 @@ func startPrinting(cluster *fakeCluster) *printer {
 	}
 	cluster.start([]job.Job{{
 		Name: printingKind, Placement: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
-		Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
+		Definitions: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Interval: time.Second, Pass: func(ctx context.Context) (int64, error) {
 				if err := o.Task.Confirm(ctx); err != nil {
 					return 0, err
@@ -197,11 +197,11 @@ func TestTask_RestartsFromStartingPoint(t *testing.T) {
 	for _, tags := range [][]string{{"A"}, {"A", "B"}} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := newFakeCluster(t, state.ObserverVersion, tags...)
-			p, last := startPrinting(cluster), cluster.nodes[tags[len(tags)-1]]
+			p, lastNode := startPrinting(cluster), cluster.nodes[tags[len(tags)-1]]
 			cluster.sleep(time.Second)
 			p.wantPages(t, "A1 A2")
 			for _, c := range [][2]string{{"40", "A41 A42"}, {job.Beginning, "A1 A2"}} {
-				progress, err := last.Restart(last.status(), c[0])
+				progress, err := lastNode.ProgressForRestart(lastNode.status(), c[0])
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -261,7 +261,7 @@ func TestTask_SavesOnRequest(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		cluster.setMentor(printingKind, "A")
 		tasks := make(chan *job.Task, 1)
-		cluster.start([]job.Job{{Name: printingKind, Placement: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
+		cluster.start([]job.Job{{Name: printingKind, Placement: job.OneNode, Definitions: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { tasks <- o.Task; <-ctx.Done(); return 0, nil }}, nil
 		})}}, `{}`)
 		oldOwner := <-tasks
@@ -294,7 +294,7 @@ func TestTerm_CanBeCanceledWhileAnotherClaimIsPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A")
 		tasks := make(chan *job.Task, 1)
-		cluster.start([]job.Job{{Name: printingKind, Placement: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
+		cluster.start([]job.Job{{Name: printingKind, Placement: job.OneNode, Definitions: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { tasks <- o.Task; <-ctx.Done(); return 0, nil }}, nil
 		})}}, `{}`)
 		task := <-tasks
@@ -407,7 +407,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 		}
 		cluster.start([]job.Job{{
 			Name: "Feed", Placement: job.OneNode,
-			Tasks: func(d *state.Database) iter.Seq[job.Definition] {
+			Definitions: func(d *state.Database) iter.Seq[job.Definition] {
 				var all []job.Definition
 				for name := range strings.FieldsSeq(strings.Trim(string(d.Field("Feeds")), `"`)) {
 					all = append(all, job.Definition{Name: name, Plan: func(o job.Options) (job.Plan, error) { return plan(o, name), nil }})

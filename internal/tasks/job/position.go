@@ -46,14 +46,14 @@ func lastBackupTime(position string) string {
 
 // ProgressWithPosition returns the encoded progress of t with another position, and no longer
 // marked as failing, for use as state.ChangeTask.Restart.
-func (s *Set) WithPosition(t TaskStatus, position string) (progress []byte, err error) {
+func (s *Set) ProgressWithPosition(t TaskStatus, position string) (progress []byte, err error) {
 	t.Progress.Position, t.Progress.Failing = position, false
-	return s.options.encode(t.Task.TaskName, t.Progress)
+	return s.options.encodeProgress(t.Task.TaskName, t.Progress)
 }
 
 // SavedPosition returns the position that the cluster has stored for a task. All work before it is
 // done, whichever node continues. A position that cannot be read counts as the beginning.
 func (s *Set) SavedPosition(d *state.Database, name state.TaskName) string {
-	progress, _ := s.options.decode(d.Task(name))
+	progress, _ := s.options.decodeProgress(d.Task(name))
 	return progress.Position
 }

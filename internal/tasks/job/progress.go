@@ -35,15 +35,15 @@ type Failure struct {
 // withRun returns p updated with the result of a pass on the node that nodeTag names. If the pass
 // processed nothing, and ended as the previous one did, without an error or with the same error, p
 // is unchanged and so costs no Raft entry.
-func (p Progress) withRun(run Run, tag string) Progress {
+func (p Progress) withRun(run Run, nodeTag string) Progress {
 	if run.Done > 0 {
 		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()
 	}
 	if run.Err != nil {
 		text := run.Err.Error()
 		text = strings.ToValidUTF8(text[:min(len(text), errorBytesMax)], "")
-		if !p.Failing || p.LastError.Message != text || p.LastError.Node != tag {
-			p.LastError = Failure{At: run.Start.UTC(), Node: tag, Message: text}
+		if !p.Failing || p.LastError.Message != text || p.LastError.Node != nodeTag {
+			p.LastError = Failure{At: run.Start.UTC(), Node: nodeTag, Message: text}
 		}
 	}
 	p.Failing = run.Err != nil
@@ -52,7 +52,7 @@ func (p Progress) withRun(run Run, tag string) Progress {
 
 // encodeProgress returns p in the form that the cluster state stores. For an encrypted database the
 // result is encrypted, because positions and errors may contain document IDs.
-func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
+func (o *Options) encodeProgress(name state.TaskName, p Progress) ([]byte, error) {
 	text, err := json.Marshal(p)
 	if err != nil || o.Keys == nil {
 		return text, err
@@ -69,7 +69,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
 
 // decodeProgress returns the saved progress of t.
-func (o *Options) decode(t state.Task) (p Progress, err error) {
+func (o *Options) decodeProgress(t state.Task) (p Progress, err error) {
 	text := t.Progress
 	if len(text) == 0 {
 		return p, nil

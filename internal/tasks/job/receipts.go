@@ -10,7 +10,7 @@ import (
 var receiptCleanup = Job{
 	Name: "ReceiptCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove receipts",
-	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
+	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Interval: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := o.DB.CleanReceipts(ctx)
 			return int64(removed), err

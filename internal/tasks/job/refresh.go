@@ -20,14 +20,14 @@ import (
 // subscriptions, because two owners that refreshed a document at the same time would create a
 // conflict.
 var refresh = Job{
-	Name: "Refresh", Placement: OneNode, Tasks: refreshTasks,
+	Name: "Refresh", Placement: OneNode, Definitions: refreshDefinitions,
 	InvalidConfigMessage: "failed to apply the refresh configuration",
 	FailureMessage:       "failed to refresh documents",
 }
 
 // refreshDefinitions yields the job's one definition. It ignores the configuration in the record
 // while the database has a delayed subscription.
-func refreshTasks(d *state.Database) iter.Seq[Definition] {
+func refreshDefinitions(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
 		return FromRecord("Refresh", planDueDocuments(docstore.Refresh))(d)
 	}

@@ -27,10 +27,10 @@ func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 		})
 		defer f.db.MustClose()
 		defer f.Close()
-		putDelayed := func(id string, by time.Duration) {
-			f.db.MustPut(id, fmt.Sprintf(`{"@metadata":{"@refresh":%q}}`, time.Now().Add(by).UTC().Format(time.RFC3339Nano)))
+		putWithRefreshAfter := func(id string, delay time.Duration) {
+			f.db.MustPut(id, fmt.Sprintf(`{"@metadata":{"@refresh":%q}}`, time.Now().Add(delay).UTC().Format(time.RFC3339Nano)))
 		}
-		wantWaiting := func(id string, want bool) {
+		wantRefreshPending := func(id string, want bool) {
 			t.Helper()
 			f.db.MustView(func(tx *storage.ReadTx) error {
 				d, _, err := f.db.Store().Get(tx, id)
@@ -44,22 +44,22 @@ func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 		f.Reconcile(refreshDisabled.database(state.Subscription{
 			ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true},
 		}))
-		putDelayed("late", time.Minute)
+		putWithRefreshAfter("late", time.Minute)
 		f.sleep(time.Second)
-		putDelayed("early", 2*time.Second)
+		putWithRefreshAfter("early", 2*time.Second)
 		f.sleep(2*time.Second - time.Millisecond)
-		wantWaiting("early", true)
+		wantRefreshPending("early", true)
 		f.sleep(50 * time.Millisecond)
-		wantWaiting("early", false)
-		wantWaiting("late", true)
+		wantRefreshPending("early", false)
+		wantRefreshPending("late", true)
 		f.sleep(57 * time.Second)
-		wantWaiting("late", false)
+		wantRefreshPending("late", false)
 
 		// Without the subscription, the disabled setting applies.
 		f.Reconcile(refreshDisabled.database())
 		f.sleep(0)
-		putDelayed("never", time.Second)
+		putWithRefreshAfter("never", time.Second)
 		f.sleep(2 * time.Minute)
-		wantWaiting("never", true)
+		wantRefreshPending("never", true)
 	})
 }

@@ -40,14 +40,14 @@ type runner struct {
 	plan  Plan // from the latest configuration
 
 	// The fields below are guarded by Set.mu.
-	def    *definition // the current configuration; nil before the first
+	def    *namedDefinition // the current configuration; nil before the first
 	cancel context.CancelFunc
 	// done is closed when the latest goroutine, and thus all earlier goroutines, have exited. It is
 	// nil if none was started.
 	done <-chan struct{}
 }
 
-func (r *runner) hasConfig(def definition) bool {
+func (r *runner) isConfiguredWith(def namedDefinition) bool {
 	old := r.def
 	return old != nil && old.Etag == def.Etag && bytes.Equal(old.Config, def.Config)
 }
@@ -56,7 +56,7 @@ func (r *runner) hasConfig(def definition) bool {
 // goroutine runs its first pass once the previous goroutine has exited and all channels in
 // predecessors are closed. If the configuration is invalid, configure logs the error and keeps the
 // old one.
-func (r *runner) configure(def definition, predecessors []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
+func (r *runner) configure(def namedDefinition, predecessors []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
 	plan, err := def.Plan(r.options)
 	if err != nil {
 		r.options.Logger.Error(r.job.InvalidConfigMessage, "db", r.options.DB.Name(), "err", err) //nolint:sloglint // a constant of the table

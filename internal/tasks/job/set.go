@@ -51,7 +51,7 @@ func newSet(table []Job, o Options) *Set {
 	})
 	all := &runnerList{byName: map[state.TaskName]*runner{}}
 	for i := range table {
-		for def := range table[i].definitions(&state.Database{}) { // the jobs that exist without configuration
+		for def := range table[i].namedDefinitions(&state.Database{}) { // the jobs that exist without configuration
 			all.add(s.newRunner(&table[i], def.name))
 		}
 	}
@@ -83,14 +83,14 @@ func (s *Set) Reconcile(d *state.Database) {
 	}
 	before := s.runners.Load()
 	all := &runnerList{list: make([]*runner, 0, len(before.list)), byName: make(map[state.TaskName]*runner, len(before.list))}
-	var changed []definition
+	var changed []namedDefinition
 	for i := range s.table {
-		for def := range s.table[i].definitions(d) {
+		for def := range s.table[i].namedDefinitions(d) {
 			r := before.byName[def.name]
 			if r == nil {
 				r = s.newRunner(&s.table[i], def.name)
 			}
-			if all.add(r); !r.hasConfig(def) {
+			if all.add(r); !r.isConfiguredWith(def) {
 				changed = append(changed, def)
 			}
 		}
@@ -111,7 +111,7 @@ func (s *Set) Reconcile(d *state.Database) {
 // reconfigure switches r to def. The first pass waits for any removed runner of the same task that
 // has not exited yet, as after a rename. reconfigure also starts the notifier goroutine with the
 // first task.
-func (s *Set) reconfigure(r *runner, def definition) {
+func (s *Set) reconfigure(r *runner, def namedDefinition) {
 	var predecessors []<-chan struct{}
 	for _, old := range s.stopping {
 		if def.replaces(*old.def) {

@@ -96,7 +96,7 @@ func (f *fixture) wantState(want job.State) {
 func countingJob(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
 		Name: "Counting", Placement: job.OneNode, InvalidConfigMessage: "count not configured", FailureMessage: "not counted",
-		Tasks: job.FromRecord("Count", func(_ job.Options, text []byte) (job.Plan, error) {
+		Definitions: job.FromRecord("Count", func(_ job.Options, text []byte) (job.Plan, error) {
 			var seconds int
 			if len(text) == 0 {
 				return job.Plan{}, nil
@@ -239,20 +239,23 @@ func TestSet_RunsTasksOnlyOnFirstLiveNode(t *testing.T) {
 // after its n-th pass. It is woken for the third pass at 70 seconds, so the fourth follows at 250.
 func TestSet_WakesJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var passes []time.Duration
+		var passTimes []time.Duration
 		startTime, wake := time.Now(), make(chan struct{})
-		f := newFixture(t, []job.Job{{Tasks: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
+		f := newFixture(t, []job.Job{{Definitions: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
 			return job.Plan{
 				Wake: wake,
-				Next: func() time.Duration { return time.Duration(len(passes)) * time.Minute },
-				Pass: func(context.Context) (int64, error) { passes = append(passes, time.Since(startTime)); return 0, nil },
+				Next: func() time.Duration { return time.Duration(len(passTimes)) * time.Minute },
+				Pass: func(context.Context) (int64, error) {
+					passTimes = append(passTimes, time.Since(startTime))
+					return 0, nil
+				},
 			}, nil
 		})}})
 		f.Reconcile(record{}.database())
 		f.sleep(70 * time.Second)
 		wake <- struct{}{}
 		f.sleep(200 * time.Second)
-		if diff := cmp.Diff([]time.Duration{0, time.Minute, 70 * time.Second, 250 * time.Second}, passes); diff != "" {
+		if diff := cmp.Diff([]time.Duration{0, time.Minute, 70 * time.Second, 250 * time.Second}, passTimes); diff != "" {
 			t.Errorf("passes (-want +got):\n%s", diff)
 		}
 	})

@@ -78,9 +78,9 @@ func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 		if j.Placement != OneNode {
 			continue
 		}
-		for def := range j.definitions(d) {
+		for def := range j.namedDefinitions(d) {
 			if plan, err := def.Plan(Options{}); err == nil && plan.Pass != nil {
-				progress, _ := (&Options{}).decode(d.Task(def.name)) // encrypted progress stays empty
+				progress, _ := (&Options{}).decodeProgress(d.Task(def.name)) // encrypted progress stays empty
 				list = append(list, j.status(s, d, def.name, progress))
 			}
 		}
@@ -105,7 +105,7 @@ func (s *Set) Tasks(clusterState *state.State, d *state.Database) []TaskStatus {
 func (s *Set) Status(clusterState *state.State, d *state.Database, name state.TaskName) TaskStatus {
 	j := &Job{Name: name.Kind}
 	if s == nil {
-		progress, _ := (&Options{}).decode(d.Task(name))
+		progress, _ := (&Options{}).decodeProgress(d.Task(name))
 		return j.status(clusterState, d, name, progress)
 	}
 	if i := slices.IndexFunc(s.table, func(j Job) bool { return j.Name == name.Kind }); i >= 0 {
@@ -155,7 +155,7 @@ func (s *Set) latestProgress(clusterState *state.State, saved state.Task) Progre
 			return progress
 		}
 	}
-	progress, err := s.options.decode(saved)
+	progress, err := s.options.decodeProgress(saved)
 	if err != nil {
 		progress.LastError = Failure{At: s.options.Now().UTC(), Node: s.options.Cluster.Tag(), Message: err.Error()}
 	}
@@ -212,7 +212,7 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 // If the task's plan has a Seek function, that function computes the new position. Otherwise a
 // backup task cannot restart at all, and for other tasks Beginning means the empty position.
 // Job.Seek handles all other starting points, and every starting point of a subscription.
-func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
+func (s *Set) ProgressForRestart(t TaskStatus, from string) (progress []byte, err error) {
 	r, p := s.find(t.Task.TaskName), t.Progress
 	if r == nil {
 		return nil, taskNotFound(t.Task.Name, nil)
@@ -233,5 +233,5 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 			return nil, err
 		}
 	}
-	return r.options.encode(t.Task.TaskName, p)
+	return r.options.encodeProgress(t.Task.TaskName, p)
 }

@@ -58,7 +58,7 @@ func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 		}
 		return slices.Values(all)
 	}
-	s.start([]job.Job{{Name: state.SubscriptionKind, Placement: job.OneNode, Tasks: tasks}}, `{}`)
+	s.start([]job.Job{{Name: state.SubscriptionKind, Placement: job.OneNode, Definitions: tasks}}, `{}`)
 	s.events = nil
 	return s
 }

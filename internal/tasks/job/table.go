@@ -38,7 +38,7 @@ type Job struct {
 	// Definitions yields the definitions that a database has for this job, in the order in which
 	// status output lists them. Most jobs yield exactly one (see FromRecord); a kind such as
 	// backups yields any number.
-	Tasks func(d *state.Database) iter.Seq[Definition]
+	Definitions func(d *state.Database) iter.Seq[Definition]
 	// Seek returns the position for a starting point given by an operator, or a
 	// *StartingPointError. If Seek is nil, the task can restart only from the beginning.
 	Seek func(options Options, from string) (position string, err error)
@@ -94,31 +94,31 @@ func SortedByName(list []Definition) iter.Seq[Definition] {
 }
 
 // namedDefinition is a Definition with the full name of its task, which includes the kind of job.
-type definition struct {
+type namedDefinition struct {
 	Definition
 	name state.TaskName
 }
 
 // replaces reports whether def is a new version of the task old: it has the same kind, and either
 // the same name or, if the task was renamed, the same Key.
-func (def definition) replaces(old definition) bool {
+func (def namedDefinition) replaces(old namedDefinition) bool {
 	isRenamed := def.Key != 0 && def.Key == old.Key
 	return def.name.Kind == old.name.Kind && (isRenamed || strings.EqualFold(def.name.Name, old.name.Name))
 }
 
 // detached returns a copy for later comparisons, which does not keep the database record alive.
-func (def definition) detached() definition {
+func (def namedDefinition) detached() namedDefinition {
 	def.Config = bytes.Clone(def.Config)
 	def.Plan = nil
 	return def
 }
 
 // namedDefinitions yields the definitions that d has for j, with their full names.
-func (j *Job) definitions(d *state.Database) iter.Seq[definition] {
-	return func(yield func(definition) bool) {
-		for def := range j.Tasks(d) {
+func (j *Job) namedDefinitions(d *state.Database) iter.Seq[namedDefinition] {
+	return func(yield func(namedDefinition) bool) {
+		for def := range j.Definitions(d) {
 			name := state.TaskName{Kind: j.Name, Name: cmp.Or(def.Name, j.Name)}
-			if !yield(definition{Definition: def, name: name}) {
+			if !yield(namedDefinition{Definition: def, name: name}) {
 				return
 			}
 		}

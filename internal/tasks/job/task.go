@@ -244,7 +244,7 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 		return last, nil
 	case t.sequence > t.savedSequence:
 		save.Sequence = t.sequence
-		save.Progress, err = t.options.encode(t.name, t.progress)
+		save.Progress, err = t.options.encodeProgress(t.name, t.progress)
 		// Check the size here, because otherwise the cluster would reject the whole batch,
 		// including other tasks' saves.
 		if err == nil && len(save.Progress) > state.TaskProgressBytesMax {

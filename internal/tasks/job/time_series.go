@@ -12,7 +12,7 @@ var timeSeriesPolicies = Job{
 	Name: "TimeSeriesPolicies", Placement: OneNode,
 	InvalidConfigMessage: "failed to apply the time series configuration",
 	FailureMessage:       "failed to apply time series policies",
-	Tasks: FromRecord("TimeSeries", func(o Options, text []byte) (Plan, error) {
+	Definitions: FromRecord("TimeSeries", func(o Options, text []byte) (Plan, error) {
 		c, err := timeseries.ParseConfiguration(text)
 		if err != nil || c.IsIdle() {
 			return Plan{}, err

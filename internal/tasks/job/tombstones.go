@@ -10,7 +10,7 @@ import (
 var tombstoneCleanup = Job{
 	Name: "TombstoneCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove tombstones",
-	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
+	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		c := tombstone.Cleaner{DB: o.DB}
 		return Plan{Interval: o.TombstoneCleanupInterval, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := c.Pass(ctx)

@@ -89,14 +89,14 @@ func (f *Folder) write(ctx context.Context, name string, c Content) error {
 
 // create creates the directory dir if necessary, and a new file in it. Both arguments are full
 // paths.
-func (f *Folder) create(dir, name string) (vfs.File, error) {
+func (f *Folder) create(dir, filePath string) (vfs.File, error) {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
 	for retries := 3; ; retries-- {
 		err := f.fs.MkdirAll(dir)
 		var file vfs.File
 		if err == nil {
-			file, err = f.fs.Open(name, vfs.Write|vfs.Create|vfs.Exclusive)
+			file, err = f.fs.Open(filePath, vfs.Write|vfs.Create|vfs.Exclusive)
 		}
 		// A file is in the way of the directory. Do not return fs.ErrExist, which Put would take to
 		// mean that its own file exists.
@@ -135,16 +135,16 @@ func writeContent(ctx context.Context, file vfs.File, c Content) error {
 }
 
 // publish renames tempPath to finalPath. It returns fs.ErrExist if finalPath already exists.
-func (f *Folder) publish(temp, name string) error {
+func (f *Folder) publish(tempPath, finalPath string) error {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
-	switch _, err := f.fs.Stat(name); {
+	switch _, err := f.fs.Stat(finalPath); {
 	case err == nil:
 		return fs.ErrExist
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
-	return f.fs.Rename(temp, name)
+	return f.fs.Rename(tempPath, finalPath)
 }
 
 // Get opens a byte range of a file.

@@ -54,8 +54,8 @@ func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 		names = append(names, o.Name)
 	}
 	for i, name := range workloadNames[:min(confirmed, len(workloadNames))] {
-		removing := i == 0 && confirmed == len(workloadNames)
-		if want := i > 0 || confirmed < len(workloadNames); !removing && slices.Contains(names, name) != want {
+		removalWasInterrupted := i == 0 && confirmed == len(workloadNames)
+		if want := i > 0 || confirmed < len(workloadNames); !removalWasInterrupted && slices.Contains(names, name) != want {
 			t.Fatalf("files after %d confirmed steps = %q, want every confirmed step to be durable", confirmed, names)
 		}
 	}

@@ -63,9 +63,9 @@ func (b Backoff) afterAttempt(ctx context.Context, location string, attempt int,
 // errors, count as fault.Internal and are therefore retried. An *UnavailableError is final: it
 // means that the call has used up its attempts already, or that a local disk failed.
 func isTransient(err error) bool {
-	_, retried := errors.AsType[*UnavailableError](err)
+	_, isFinal := errors.AsType[*UnavailableError](err)
 	kind := fault.Of(err)
-	return !retried && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
+	return !isFinal && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
 }
 
 // Retry returns a target that retries the failed calls of t. An interrupted download resumes where

@@ -56,13 +56,13 @@ func TestSession_RenewsCredentials(t *testing.T) {
 		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
 			t.Errorf("RemoteFolderName = %q, want shop", session.Destination.S3.RemoteFolderName)
 		}
-		wantKeysUsed := func(after time.Duration, response error, want string) {
+		wantKeysUsed := func(after time.Duration, requestErr error, want string) {
 			t.Helper()
 			<-time.After(after)
 			used := ""
 			_ = session.Do(t.Context(), func(d objstore.Destination) error {
 				used += d.S3.AwsAccessKey
-				return response
+				return requestErr
 			})
 			if used != want {
 				t.Fatalf("access keys used = %q, want %q", used, want)
@@ -84,7 +84,7 @@ func TestSession_RenewsCredentials(t *testing.T) {
 }
 
 // This test uses echo as the script, so Script.Arguments is also the script's output.
-func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
+func TestOpen_RunsOnlyAllowedProgramsAndValidatesTheirOutput(t *testing.T) {
 	if _, err := exec.LookPath("echo"); err != nil {
 		t.Skip(err)
 	}
@@ -111,7 +111,7 @@ func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 	wantError[*objstore.InvalidError](t, err, "Backup.LocalRootPath")
 }
 
-func TestOpen_KeepsFoldersInTheRoot(t *testing.T) {
+func TestOpen_ConfinesFoldersToLocalRoot(t *testing.T) {
 	root := t.TempDir()
 	o := objstore.Options{FS: memfs.New(), LocalRoot: root}
 	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {

@@ -15,9 +15,9 @@ type reader struct {
 	program *program
 	name    string // identifies the script in the status and in errors
 
-	recentFailed [failuresWindow]bool // ring buffer: whether each of the latest messages failed
-	count        int                  // messages recorded in recentFailed so far, including overwritten ones
-	failures     int                  // number of true entries in recentFailed
+	recentFailed       [failuresWindow]bool // ring buffer: whether each of the latest messages failed
+	messageCount       int                  // messages recorded in recentFailed so far, including overwritten ones
+	recentFailureCount int                  // number of true entries in recentFailed
 	// stalledEtag is the etag for which the wait for all replicas last timed out. awaitReplication
 	// does not wait for all replicas again until they have reached this etag, so that one slow
 	// replica does not delay every batch.
@@ -139,18 +139,18 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 		return err
 	}
 	for _, failed := range outcome.failed {
-		slot := &r.recentFailed[r.count%failuresWindow]
+		slot := &r.recentFailed[r.messageCount%failuresWindow]
 		if *slot {
-			r.failures--
+			r.recentFailureCount--
 		}
-		if *slot, r.count = failed, r.count+1; failed {
-			r.failures++
+		if *slot, r.messageCount = failed, r.messageCount+1; failed {
+			r.recentFailureCount++
 		}
 	}
-	if r.failures > failuresMax {
+	if r.recentFailureCount > failuresMax {
 		return pauseError{
 			fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task",
-				r.failures, min(r.count, failuresWindow)),
+				r.recentFailureCount, min(r.messageCount, failuresWindow)),
 		}
 	}
 	return nil

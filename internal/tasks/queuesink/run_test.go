@@ -71,7 +71,7 @@ func TestRun_ResumesFromStoredOffsets(t *testing.T) {
 	})
 }
 
-func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
+func TestRun_UsesRestartStartingPointWithoutStoredOffsets(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.logID, fx.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
 		fx.send(`{"By":1}`)
@@ -107,7 +107,7 @@ func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
 	})
 }
 
-func TestRun_WaitsForPreviousOwnersWrites(t *testing.T) {
+func TestRun_WaitsLimitedTimeForPreviousOwnersWrites(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.position = `{"Written":"B:5-1123456789012345678901"}`
 		fx.send(`{"By":1}`)
@@ -147,7 +147,7 @@ func TestRun_WritesNothingAfterLosingOwnership(t *testing.T) {
 
 // The fixture overwrites "count" in Confirm, which the sink calls between planning the batch and
 // committing it.
-func TestRun_SeesConcurrentWrites(t *testing.T) {
+func TestRun_RerunsScriptsAfterConcurrentWrite(t *testing.T) {
 	withFixture(t, countingScript+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(fx *fixture) {
 		fx.onConfirm = func() error {
 			fx.db.MustPut("count", `{"N":1000}`)

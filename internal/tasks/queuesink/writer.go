@@ -25,8 +25,8 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 // again. After a transaction that stored only some of the items, the next one takes at most twice
 // as many plus one, which avoids planning many items that would not be committed either.
 func (s *sink) store(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
-	for limit, attempts := len(items), 0; len(items) > 0; {
-		n, err := s.planAhead(ctx, items[:min(limit, len(items))])
+	for itemsMax, attemptsWithoutProgress := len(items), 0; len(items) > 0; {
+		n, err := s.planAhead(ctx, items[:min(itemsMax, len(items))])
 		if err == nil {
 			err = s.Task.Confirm(ctx)
 		}
@@ -41,15 +41,15 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 			it := &items[cmd.rejectedAt]
 			// End the next transaction at this item, so that earlier messages are not rolled back
 			// repeatedly.
-			it.plan, it.failure, it.failureIsFinal, it.writeRejected, limit = nil, err, true, true, cmd.rejectedAt+1
+			it.plan, it.failure, it.failureIsFinal, it.writeRejected, itemsMax = nil, err, true, true, cmd.rejectedAt+1
 			continue
 		}
 		s.status.recordCommit(&cmd)
 		total.done += cmd.done
-		total.failed, etag, items, limit = append(total.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
-		if attempts++; cmd.done > 0 {
-			attempts = 0
-		} else if attempts == attemptsMax {
+		total.failed, etag, items, itemsMax = append(total.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
+		if attemptsWithoutProgress++; cmd.done > 0 {
+			attemptsWithoutProgress = 0
+		} else if attemptsWithoutProgress == attemptsMax {
 			items[0].plan, items[0].failure, items[0].failureIsFinal = nil, errContended, true
 		}
 	}
@@ -61,7 +61,7 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 // transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	planState, start, bytes := patch.PlanState{Background: true}, time.Now(), 0
-	planned := map[string]bool{} // the receipts that earlier items of this batch will write, by ID
+	plannedReceipts := map[string]bool{} // the receipts that earlier items of this batch will write, by ID
 	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(start) < planTimeMax); n++ {
 		it := &items[n]
 		if it.message.Marker || it.failureIsFinal {
@@ -70,11 +70,11 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 		it.plan, it.failure, planState.TimeLeft = nil, nil, scriptTimeMax
 		err := s.DB.View(func(tx *storage.ReadTx) error {
 			receiptID, seen, err := s.isDuplicate(tx, it.message)
-			if err != nil || seen || planned[receiptID] {
+			if err != nil || seen || plannedReceipts[receiptID] {
 				return err
 			}
 			if it.plan, err = it.program.plan(ctx, tx, it.message, &planState); err == nil && receiptID != "" {
-				planned[receiptID] = true
+				plannedReceipts[receiptID] = true
 			}
 			return err
 		})

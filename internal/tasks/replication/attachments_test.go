@@ -120,6 +120,6 @@ func TestSet_ResendsLargeAttachmentAfterSourceRestart(t *testing.T) {
 		}
 		g.start(a)
 		g.wantSame()
-		g.wantContents(1)
+		g.wantAttachmentContents(1)
 	})
 }

@@ -12,10 +12,10 @@ import (
 // accepts its tag at that moment. The only error is the error of ctx, or context.Canceled if the
 // Set is closed; confirmed is then the number of replicas that had confirmed.
 func (s *Set) Await(
-	ctx context.Context, at changevector.Entry, n int, isEligible func(tag string) bool,
+	ctx context.Context, upTo changevector.Entry, n int, isEligible func(tag string) bool,
 ) (confirmed int, err error) {
 	err = s.awaitConfirmation(ctx, func() bool {
-		confirmed = s.countHoldersLocked(at, isEligible)
+		confirmed = s.countConfirmedLocked(upTo, isEligible)
 		return confirmed >= n
 	})
 	return confirmed, err
@@ -62,9 +62,9 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 
 // countConfirmedLocked returns the number of other replicas that isEligible accepts and that have
 // the writes that upTo covers.
-func (s *Set) countHoldersLocked(at changevector.Entry, isEligible func(tag string) bool) (n int) {
+func (s *Set) countConfirmedLocked(upTo changevector.Entry, isEligible func(tag string) bool) (n int) {
 	for tag, l := range s.links {
-		if l.hasPosition(at) && isEligible(tag) {
+		if l.hasWritesUpTo(upTo) && isEligible(tag) {
 			n++
 		}
 	}
@@ -73,17 +73,17 @@ func (s *Set) countHoldersLocked(at changevector.Entry, isEligible func(tag stri
 
 // hasWritesUpTo reports whether the other replica has the writes that upTo covers, because it has
 // confirmed them or has made them itself.
-func (l *link) hasPosition(at changevector.Entry) bool {
+func (l *link) hasWritesUpTo(upTo changevector.Entry) bool {
 	tag, id := l.set.opts.DB.Store().LastWriter()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if at.Tag == tag && at.DatabaseID == id && l.drainedEtag >= at.Etag {
+	if upTo.Tag == tag && upTo.DatabaseID == id && l.drainedEtag >= upTo.Etag {
 		// upTo.Etag may be higher than this replica's last own write, because received changes take
 		// etags too. The other replica's known vector then does not reach it, although that replica
 		// has every local write; see markDrained.
 		return true
 	}
-	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
+	return changevector.SameReplica(l.member.Replica, upTo.DatabaseID) || l.known.Includes(upTo)
 }
 
 // confirm records the known vector that the other replica has reported, and wakes the callers that

@@ -14,7 +14,7 @@ import (
 // await waits up to timeout until n other replicas have the writes of source, and returns the
 // result of Set.Await. It checks that at least as many replicas as Await reported really have the
 // document with the given ID.
-func (g *group) await(source *testReplica, id string, n int, timeout time.Duration) (confirmed int, err error) {
+func (g *group) await(source *testReplica, documentID string, n int, timeout time.Duration) (confirmed int, err error) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), timeout)
 	defer cancel()
@@ -27,7 +27,7 @@ func (g *group) await(source *testReplica, id string, n int, timeout time.Durati
 			continue
 		}
 		must(g.t, other.db.View(func(tx *storage.ReadTx) error {
-			_, ok, err := other.db.Store().Get(tx, id)
+			_, ok, err := other.db.Store().Get(tx, documentID)
 			if ok {
 				withDocument++
 			}
@@ -35,7 +35,7 @@ func (g *group) await(source *testReplica, id string, n int, timeout time.Durati
 		}))
 	}
 	if withDocument < confirmed {
-		g.t.Errorf("%d replicas have %s, but Await reported %d", withDocument, id, confirmed)
+		g.t.Errorf("%d replicas have %s, but Await reported %d", withDocument, documentID, confirmed)
 	}
 	return confirmed, err
 }

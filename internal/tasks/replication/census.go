@@ -71,7 +71,7 @@ func (s *Set) checkNeedsCensus(peerSettled changevector.Vector) error {
 // If this replica needs a census itself, handshake returns errNeedsCensus, unless the replica is
 // handing over. In that case it succeeds with missedDeletes set. conn may be set even if there is
 // an error, and the caller must then still wipe it.
-func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, outdated bool, err error) {
+func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, missedDeletes bool, err error) {
 	db := l.set.opts.DB
 	var local replicaVectors
 	if err := db.View(func(tx *storage.ReadTx) (err error) { local, err = readVectors(tx, db.Store()); return err }); err != nil {

@@ -11,17 +11,17 @@ import (
 
 // applyClusterTxEverywhere applies a cluster-wide transaction on every replica. A write without
 // Data is a delete.
-func (g *group) applyClusterTxEverywhere(index int64, writes ...database.ClusterTxWrite) {
+func (g *group) applyClusterTxEverywhere(raftIndex int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
 	for i := range g.replicas {
-		g.applyClusterTx(i, index, writes...)
+		g.applyClusterTx(i, raftIndex, writes...)
 	}
 }
 
 // announceApplied notifies every replica that all have applied the transactions up to raftIndex.
-func (g *group) announceApplied(index int64) {
+func (g *group) announceApplied(raftIndex int64) {
 	for _, replica := range g.replicas {
-		replica.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.idBase+200), index))
+		replica.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.idBase+200), raftIndex))
 	}
 }
 

@@ -116,7 +116,7 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
 			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent,
 			Received: p.received, LastReceived: p.lastReceived,
-			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(localID)), Overdue: p.isOverdue,
+			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.storedEtag, p.position(localID)), Overdue: p.isOverdue,
 			MissedDeletes: p.MissedDeletes,
 		})
 		if !p.isOverdue {

@@ -19,9 +19,9 @@ func mustParse(t *testing.T, text string) jsondoc.Doc {
 
 // applyClusterTx applies a cluster-wide transaction with the given Raft index on one replica. All
 // transactions of a group use the same ID in change vectors, replicaID(g.idBase + 200).
-func (g *group) applyClusterTx(replicaIndex int, index int64, writes ...database.ClusterTxWrite) {
+func (g *group) applyClusterTx(replicaIndex int, raftIndex int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
-	g.replicas[replicaIndex].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: writes})
+	g.replicas[replicaIndex].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: raftIndex, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: writes})
 }
 
 // A partitioned node receives a later version of a document from outside the group, before it

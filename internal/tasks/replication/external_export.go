@@ -80,7 +80,7 @@ func (e *exporter) start() error {
 	// Offer a long backlog before sending it: the receiver may already have much of it, from
 	// another sender or a backup.
 	if !e.lastAck.IsEmpty && last-at > offerMax {
-		e.reader.offersUpTo = last
+		e.reader.backlogEnd = last
 	}
 	e.updatePeer(func(p *peer) { e.reader.pendingCheckpoints, p.checkpoints = p.checkpoints, nil })
 	return e.beginResend(last)

@@ -15,7 +15,7 @@ import (
 // change once, including old versions that arrive after the paths are widened. wantDelivered acts
 // as that task: it reads the change feed on the replica with the index owner, from where the
 // previous call stopped.
-func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
+func TestExchange_ReceivedChangesReachFeedConsumersOnce(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(2)
 		position := ""

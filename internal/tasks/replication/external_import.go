@@ -24,7 +24,7 @@ type importer struct {
 	*exchange
 	// positionKey is the key under which this replica stores its position in the sender's feed. It
 	// depends on the task, the sending replica and the paths.
-	source string
+	positionKey string
 	// furthestKey is the key of the highest position that this replica has reached in the sender's
 	// feed, through any task and with any paths; see externalAck.Furthest.
 	furthestKey string
@@ -48,7 +48,7 @@ type pendingPosition struct{ stored, localEtag int64 }
 func newImporter(x *exchange) *importer {
 	names := append([]string{x.set.opts.DB.GroupID(), x.peer.Key, x.remoteHello.Replica}, x.inFlow.Paths.List()...)
 	return &importer{
-		exchange: x, source: externalPrefix + digest(names...), transferred: map[blob.Hash]bool{},
+		exchange: x, positionKey: externalPrefix + digest(names...), transferred: map[blob.Hash]bool{},
 		furthestKey:  externalPrefix + digest(x.remoteHello.GroupID, x.remoteHello.Replica),
 		isRestricted: x.session.Receive.Paths.limited || x.session.Send != nil && x.session.Send.Paths.limited,
 	}
@@ -60,7 +60,7 @@ func newImporter(x *exchange) *importer {
 func (im *importer) run(ctx context.Context) error {
 	db := im.set.opts.DB
 	err := db.View(func(tx *storage.ReadTx) error {
-		at, err := db.Store().ReplicaPosition(tx, im.source)
+		at, err := db.Store().ReplicaPosition(tx, im.positionKey)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (im *importer) run(ctx context.Context) error {
 	})
 	for needsAck := true; err == nil; {
 		if needsAck {
-			if err := im.recordStored(); err != nil {
+			if err := im.recordPendingPosition(); err != nil {
 				return err
 			}
 		}
@@ -106,7 +106,7 @@ func (im *importer) run(ctx context.Context) error {
 
 // recordPendingPosition adds ack.Stored to the unreplicated positions, together with the local etag
 // that a second replica must reach to make it safe. It also updates ack.Mark.
-func (im *importer) recordStored() error {
+func (im *importer) recordPendingPosition() error {
 	return im.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		last, err := im.set.opts.DB.Store().LastEtag(tx)
 		if err != nil {
@@ -165,7 +165,7 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 		return err
 	}
 	im.recordBatchMark(h.Mark)
-	cmd := &database.ReplicationBatch{Source: im.source, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
+	cmd := &database.ReplicationBatch{Source: im.positionKey, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
 	cmd.FurthestKey = im.furthestKey
 	cmd.External.DeliveredEtag = im.set.external.deliveredEtag(im.remoteHello.GroupID)
 	if im.isRestricted {

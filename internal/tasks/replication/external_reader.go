@@ -45,7 +45,7 @@ type externalReader struct {
 	// The documents up to the etag backlogEnd are offered before they are sent (see
 	// exporter.sendOffer); it is 0 if there is no backlog to offer. The documents up to offeredUpTo
 	// have been offered so far.
-	offersUpTo, offeredUpTo int64
+	backlogEnd, offeredUpTo int64
 	present                 []int64 // ascending etags of offered documents that the receiver has
 
 	// contents, isAtEnd and pause describe the last batch. contents has the hashes of its
@@ -64,9 +64,9 @@ type sentRange struct {
 // feedCheckpoint records what this replica had at one time: its own feed up to etag, and the feeds
 // of the other replicas up to the etags in others.
 type feedCheckpoint struct {
-	at     time.Time
-	etag   int64
-	others map[string]int64 // by replica ID, how far this replica had received that replica's feed
+	takenAt time.Time
+	etag    int64
+	others  map[string]int64 // by replica ID, how far this replica had received that replica's feed
 	// needsEtag is the last etag at the time when the reader passed the checkpoint, or 0 if nothing
 	// had been written since the checkpoint.
 	//
@@ -97,7 +97,7 @@ func (r *externalReader) next() (b batch, err error) {
 			return err
 		}
 		upto := last
-		if r.at < r.offersUpTo {
+		if r.at < r.backlogEnd {
 			upto = r.offeredUpTo
 		}
 		ended, err := r.collect(tx, &b, upto)
@@ -117,7 +117,7 @@ func (r *externalReader) next() (b batch, err error) {
 // returns errDelayed at the first change that is younger than r.delay.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
-	var command struct { // the state of the reader and the batch at the start of the current row's transaction
+	var txStart struct { // the state of the reader and the batch at the start of the current row's transaction
 		before       int64
 		items, bytes int
 		writtenAt    time.Time
@@ -130,15 +130,15 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 				return item, false, err
 			}
 			if c.BeginsCommand() {
-				command.before, command.items, command.bytes, command.writtenAt = c.Etag-1, b.Items, len(b.items), writtenAt
+				txStart.before, txStart.items, txStart.bytes, txStart.writtenAt = c.Etag-1, b.Items, len(b.items), writtenAt
 			}
 			if wait := writtenAt.Add(r.delay).Sub(now); wait > 0 {
 				// Also take the earlier rows of this transaction back out of the batch, so that it
 				// is delivered as a whole. Not every row that begins a transaction is marked, so do
 				// this only if the recorded start is recent enough to belong to the same
 				// transaction.
-				if r.pause = min(r.pause, wait); writtenAt.Sub(command.writtenAt) < transactionSpanMax+r.checkpointInterval() {
-					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
+				if r.pause = min(r.pause, wait); writtenAt.Sub(txStart.writtenAt) < transactionSpanMax+r.checkpointInterval() {
+					r.at, b.Items, b.items = txStart.before, txStart.items, b.items[:txStart.bytes]
 				}
 				return item, false, errDelayed
 			}
@@ -196,13 +196,13 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
 		return nil
 	}
-	checkpoint := feedCheckpoint{at: now, etag: last, others: map[string]int64{}}
+	checkpoint := feedCheckpoint{takenAt: now, etag: last, others: map[string]int64{}}
 	for _, replica := range r.set.replicaIDs()[1:] {
 		at, err := r.set.opts.DB.Store().ReplicaPosition(tx, replica)
 		if err != nil {
 			return err
 		}
-		if checkpoint.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.UseReplicaFeedPositions) {
+		if checkpoint.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.UseSenderEtagForReplicas) {
 			checkpoint.others[replica] = last
 		}
 	}
@@ -241,16 +241,16 @@ func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	return upto
 }
 
-func (r *externalReader) needsOffer() bool { return r.at < r.offersUpTo && r.at >= r.offeredUpTo }
+func (r *externalReader) needsOffer() bool { return r.at < r.backlogEnd && r.at >= r.offeredUpTo }
 
 // nextOffer returns the next offer, and the etags of its documents. It advances r.offeredUpTo past
 // the rows that it has scanned, and keeps the encoded offer within controlBytesMax.
 func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
-	r.present, r.offeredUpTo = r.present[:0], r.offersUpTo
+	r.present, r.offeredUpTo = r.present[:0], r.backlogEnd
 	rows, bytes := 0, 0
 	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		for c, err := range r.set.opts.DB.Store().Feed(tx, r.at, bundle.NewKinds(bundle.Documents)) {
-			if err != nil || c.Etag > r.offersUpTo {
+			if err != nil || c.Etag > r.backlogEnd {
 				return err
 			}
 			v, err := changevector.Parse(string(c.VectorText()))
@@ -290,7 +290,7 @@ func (t *writeTimes) estimate(c *bundle.Change) (time.Time, error) {
 	written := t.now
 	pending := t.reader.pendingCheckpoints
 	if i, _ := slices.BinarySearchFunc(pending, c.Etag, func(checkpoint feedCheckpoint, etag int64) int { return cmp.Compare(checkpoint.etag, etag) }); i < len(pending) {
-		written = pending[i].at
+		written = pending[i].takenAt
 	}
 	if ticks, ok := c.Ticks(); ok {
 		return minTime(written, docrow.TicksToTime(ticks)), nil

@@ -39,14 +39,14 @@ func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 			wantBody(t, y, `"n":4`)
 		})
 	})
-	for name, deleter := range map[string]int{"after a cluster-wide transaction at the source": 0, "after a cluster-wide transaction at the destination": 1} {
+	for name, deletingGroup := range map[string]int{"after a cluster-wide transaction at the source": 0, "after a cluster-wide transaction at the destination": 1} {
 		t.Run(name, func(t *testing.T) {
 			withEnv(t, func(env *testEnv) {
 				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 				env.addSink(x, y).connect(0, 0)
-				env.groups[deleter].applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"n":1}`)})
+				env.groups[deletingGroup].applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"n":1}`)})
 				settle()
-				env.groups[deleter].applyClusterTx(0, 8, database.ClusterTxWrite{ID: "docs/1"})
+				env.groups[deletingGroup].applyClusterTx(0, 8, database.ClusterTxWrite{ID: "docs/1"})
 				x.wantTombstones(0)
 				x.replicas[0].put(t, "docs/1", `{"n":2}`)
 				settle()

@@ -66,7 +66,7 @@ func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}
 	p.Marks, p.Received = current.String(), ""
-	p.stored, p.isChanged = 0, true
+	p.storedEtag, p.isChanged = 0, true
 }
 
 // recordMark records a high-water mark that the other side has reported.

@@ -53,7 +53,7 @@ type peer struct {
 	lastReceived    time.Time
 	// storedEtag is the local etag up to which the peer has stored all changes, possibly on only
 	// one of its replicas (see externalAck.Stored).
-	stored      int64
+	storedEtag  int64
 	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
 	heldTombstones int64
@@ -189,7 +189,7 @@ func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []
 			began = p.Streams[0].Began.Add(time.Microsecond)
 		}
 		p.merge(&destination{Streams: []stream{{Paths: list, Began: began}}})
-		p.stored = 0
+		p.storedEtag = 0
 	}
 	localID := e.set.opts.DB.ID()
 	for _, s := range p.Streams[1:] {
@@ -217,7 +217,7 @@ func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64
 	if now := e.set.opts.Now(); now.Sub(p.Seen) >= seenInterval {
 		p.Seen, p.isChanged = now, true
 	}
-	p.stored = stored
+	p.storedEtag = stored
 }
 
 func (e *externalState) recordAck(p *peer) {

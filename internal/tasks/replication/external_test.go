@@ -36,9 +36,9 @@ func increment(id string) database.Command {
 }
 
 // appendEntry returns a command that appends an entry to the time series "Pulse" of a document.
-func appendEntry(id string, at int) database.Command {
+func appendEntry(id string, atMillis int) database.Command {
 	return &database.ChangeSeries{
-		In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}},
+		In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(atMillis), Values: []float64{60}}}},
 	}
 }
 
@@ -104,7 +104,7 @@ func TestExchange_ReplicatesBetweenDifferentEncryptionKeys(t *testing.T) {
 // The HiLo document records the highest ID number issued. Both sides end up with the higher Max, so
 // a range that one side has issued is not issued again by the other. The document's change vector
 // does not grow.
-func TestExchange_RaisesHiLo(t *testing.T) {
+func TestExchange_MergesHiLoDocumentsByMaximum(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(1)
 		hub.replicas[0].put(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
@@ -336,7 +336,7 @@ func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
 // Two groups start from copies of the same files. The empty ReplicationBatch adds the original's
 // writes to each copy's known vector. The counter must end at 3: the shared increment counts once,
 // and each copy adds one.
-func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
+func TestExchange_ConvergesDatabasesRestoredFromOneBackup(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, original := env.t, env.addGroup(1, keepRevisions).replicas[0]
 		for _, id := range []string{"docs/1", "docs/2", "docs/3"} {

@@ -257,11 +257,11 @@ func FuzzForeignBatch(f *testing.F) {
 		kinds[item.Kind] = true
 	}
 	source.MustClose()
-	f.Fuzz(func(t *testing.T, body []byte, preventDeletions bool, place, key, from, data []byte) {
+	f.Fuzz(func(t *testing.T, body []byte, preventDeletions bool, field0, field1, field3, field4 []byte) {
 		_, items, err := replication.DecodeExternalBatch(body, &replication.Flow{PreventDeletions: preventDeletions})
-		if len(items) == 1 && len(place) > 0 {
+		if len(items) == 1 && len(field0) > 0 {
 			if r, _, decodeErr := row.Decode(items[0].Row); decodeErr == nil && r.Fields() == 5 {
-				items[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
+				items[0].Row = row.Append(nil, r.Kind(), field0, field1, r.Field(2), field3, field4)
 				_, items, err = replication.DecodeExternalBatch(replication.EncodeBatch(items[0].Item), &replication.Flow{PreventDeletions: preventDeletions})
 			}
 		}

@@ -79,15 +79,15 @@ func (g *epochGuard) needsFork(settled changevector.Vector) bool {
 // epoch is reissued. received is the highest etag of this replica that the peer has.
 func (g *epochGuard) planForkLocked(peer Member, received int64, peerKnown changevector.Vector) {
 	tag, id := g.set.opts.DB.Store().LastWriter()
-	common := max(g.etagAtOpen, g.acknowledged[peer.Replica])
-	isReused := g.decided && received > g.epochAfter && peerKnown.Etag(tag, id) > common
+	lastValidEtag := max(g.etagAtOpen, g.acknowledged[peer.Replica])
+	isReused := g.decided && received > g.epochAfter && peerKnown.Etag(tag, id) > lastValidEtag
 	if g.isOvertakenLocked(peerKnown) {
-		common, isReused = 0, true
+		lastValidEtag, isReused = 0, true
 	}
 	if !isReused || g.fork != nil || g.set.opts.Epochs == nil || !g.set.opts.Epochs.Allowed() {
 		return
 	}
-	g.fork = &forkCommand{end: changevector.Entry{Tag: tag, Etag: common, DatabaseID: id}, next: g.newEpochLocked()}
+	g.fork = &forkCommand{end: changevector.Entry{Tag: tag, Etag: lastValidEtag, DatabaseID: id}, next: g.newEpochLocked()}
 }
 
 // runFork runs the planned fork, if there is one, and then returns errForked. A fork that fails is

@@ -286,7 +286,7 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 			fmt.Fprintln(b)
 		}
 	}
-	for versions, err := range store.InConflict(tx, "") {
+	for versions, err := range store.DocumentsInConflict(tx, "") {
 		if err != nil {
 			return err
 		}

@@ -110,7 +110,7 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 	})
 }
 
-func TestMentor_SuccessorResumes(t *testing.T) {
+func TestMentor_NewMentorResumesWithoutResending(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	run := func(name string, replaceMentor func(g *group, mentor *atomic.Pointer[string])) {
 		t.Run(name, func(t *testing.T) {

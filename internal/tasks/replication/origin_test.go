@@ -77,9 +77,9 @@ func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 
 func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 	for _, name := range []string{"rollup", "attachment", "refresh", "expiration"} {
-		for _, keep := range []bool{false, true} {
-			t.Run(fmt.Sprint(name, "/keepsConflicts=", keep), func(t *testing.T) {
-				if testing.Short() && !keep {
+		for _, keepsConflicts := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/keepsConflicts=", keepsConflicts), func(t *testing.T) {
+				if testing.Short() && !keepsConflicts {
 					t.Skip("the case that keeps conflicts covers more")
 				}
 				withEnv(t, func(env *testEnv) {
@@ -87,7 +87,7 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 					configure := func(g *group) {
 						g.configure = func(s *docstore.Store) {
 							s.SetOrigins(true)
-							s.SetKeptConflicts(&docstore.KeptConflicts{All: keep})
+							s.SetKeptConflicts(&docstore.KeptConflicts{All: keepsConflicts})
 						}
 					}
 					x, y := env.addGroup(2, configure), env.addGroup(1, configure)
@@ -350,7 +350,7 @@ func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 // that it replaces on B must be kept as a revision if it is a user's concurrent put, but not if it
 // only differs by a counter.
 func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
-	check := func(data string, concurrent bool) {
+	check := func(txBody string, hasConcurrentPut bool) {
 		t.Helper()
 		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 			t := g.t
@@ -358,17 +358,17 @@ func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
 			settle()
 			g.network.Cut("B")
 			g.replicas[1].do(t, increment("docs/1"))
-			if concurrent {
+			if hasConcurrentPut {
 				g.replicas[1].put(t, "docs/1", `{"n":"ordinary","@metadata":{"@collection":"Docs"}}`)
 			}
 			write := database.ClusterTxWrite{ID: "docs/1"}
-			if data != "" {
-				write.Data = mustParse(t, data)
+			if txBody != "" {
+				write.Data = mustParse(t, txBody)
 			}
 			g.applyClusterTxOverCurrent(write)
 			g.network.Heal("B")
 			text := g.wantSame()
-			if strings.Contains(text, `"ordinary"`) != concurrent || strings.Contains(text, `"stale"`) {
+			if strings.Contains(text, `"ordinary"`) != hasConcurrentPut || strings.Contains(text, `"stale"`) {
 				t.Errorf("want a revision of the concurrent write only:\n%s", text)
 			}
 		})

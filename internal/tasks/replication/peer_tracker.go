@@ -70,7 +70,7 @@ func (t *peerTracker) tryStop() bool {
 // feed consumers, which make the database retain those tombstones.
 func (t *peerTracker) update(ctx context.Context) error {
 	var retained map[string]int64
-	var stale []string
+	var unneededConsumers []string
 	save := saveDestinations{}
 	err := t.set.opts.DB.View(func(tx *storage.ReadTx) (err error) {
 		t.mu.Lock()
@@ -89,7 +89,7 @@ func (t *peerTracker) update(ctx context.Context) error {
 			}
 			link, ok := strings.CutPrefix(c.Name, externalPrefix)
 			if _, retained := retained[link]; ok && !retained {
-				stale = append(stale, link)
+				unneededConsumers = append(unneededConsumers, link)
 			}
 		}
 		return nil
@@ -100,7 +100,7 @@ func (t *peerTracker) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.updateConsumers(ctx, retained, stale)
+	return t.updateConsumers(ctx, retained, unneededConsumers)
 }
 
 // sweepLocked removes the peers of deleted links, and all but the most recently seen peer of a link
@@ -217,9 +217,9 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 
 // updateConsumers advances the change feed consumers of the links in retainAfter, opening them if
 // necessary, and removes the consumers of the links in unneeded.
-func (t *peerTracker) updateConsumers(ctx context.Context, retainAfter map[string]int64, stale []string) (err error) {
+func (t *peerTracker) updateConsumers(ctx context.Context, retainAfter map[string]int64, unneeded []string) (err error) {
 	db := t.set.opts.DB
-	for _, link := range stale {
+	for _, link := range unneeded {
 		if consumer := t.consumers[link]; consumer != nil {
 			consumer.Close()
 			delete(t.consumers, link)

@@ -48,7 +48,7 @@ func (s *Set) AwaitMajority(ctx context.Context, writes database.Writes) error {
 			q = s.quorum.Load()
 			confirmed = len(q.Tags)
 			for _, at := range positions {
-				confirmed = min(confirmed, s.countHoldersLocked(at, q.includes))
+				confirmed = min(confirmed, s.countConfirmedLocked(at, q.includes))
 			}
 			return confirmed >= q.Needed
 		})

@@ -117,7 +117,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		}
 		allDone := relayDone && r.relayUpTo == last
 		if relayDone && !allDone {
-			if allDone, err = r.receiverHasDelayed(tx, peerKnown); err != nil {
+			if allDone, err = r.receiverHasHeldBackChanges(tx, peerKnown); err != nil {
 				return err
 			}
 		}
@@ -132,8 +132,8 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 	// Send even a batch without changes if it has destination records, or if it advances the
 	// position while external replication is active: the receiver may be the replica that sends to
 	// a destination, and its checkpoints need its position in this feed (see externalReader).
-	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
-	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
+	isNeededForDestinations := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
+	if ok = err == nil && (isNeededForDestinations || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
 		b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
@@ -143,7 +143,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 // receiverHasHeldBackChanges reports whether the receiver already has all changes of other replicas
 // that are still held back by the relay delay. That requires reading about a second of changes, so
 // it checks at most once per relayDelay, and returns false in between.
-func (r *reader) receiverHasDelayed(tx *storage.ReadTx, peerKnown changevector.Vector) (bool, error) {
+func (r *reader) receiverHasHeldBackChanges(tx *storage.ReadTx, peerKnown changevector.Vector) (bool, error) {
 	if r.now().Sub(r.checkedAt) < relayDelay {
 		return false, nil
 	}

@@ -237,7 +237,7 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 // by an hour. In the end the replicas must have docs/first, one document from each lost epoch and
 // the new write, but not docs/deleted.
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
-	const epochs = changevector.EpochsMax + 3
+	const lostEpochs = changevector.EpochsMax + 3
 	for _, skew := range []time.Duration{0, -time.Hour} {
 		for _, partitionedWrites := range []int{0, 1} {
 			t.Run(fmt.Sprintf("clock %v, %d writes", skew, partitionedWrites), func(t *testing.T) {
@@ -249,7 +249,7 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 					b.put(t, "docs/deleted", `{}`)
 					snapshot := b.snapshot()
 					b.do(t, &database.Delete{ID: "docs/deleted"})
-					for i := range epochs {
+					for i := range lostEpochs {
 						g.rollBack(b, b.snapshot())
 						b.put(t, fmt.Sprint("docs/", i), `{}`)
 					}
@@ -265,7 +265,7 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 					}
 					g.network.Heal("B")
 					g.wantSame()
-					if got, want := b.countByPrefix(t, "docs"), 1+epochs+partitionedWrites; got != want {
+					if got, want := b.countByPrefix(t, "docs"), 1+lostEpochs+partitionedWrites; got != want {
 						t.Errorf("there are %d documents, want %d", got, want)
 					}
 				})
@@ -386,14 +386,14 @@ func runRandomRollbacks(g *group, rng *rand.Rand) {
 	t, victim := g.t, g.replicas[2]
 	victim.put(t, "docs/total", `{}`)
 	g.wantSame()
-	snapshot, orders := victim.snapshot(), map[string]bool{}
-	epochs, epochsInSnapshot := 0, 0 // epochs started since all replicas last converged
+	snapshot, expectedOrders := victim.snapshot(), map[string]bool{}
+	epochCount, epochCountAtSnapshot := 0, 0 // epochs started since all replicas last converged
 	healAll := func() {
 		for _, replica := range g.replicas {
 			g.network.Heal(replica.tag)
 		}
 		g.wantSame()
-		epochs = 0
+		epochCount = 0
 	}
 	for step := range 80 {
 		replica := g.replicas[min(2, rng.IntN(5))]
@@ -404,31 +404,31 @@ func runRandomRollbacks(g *group, rng *rand.Rand) {
 			g.network.Heal(replica.tag)
 		case n < 7:
 			advanceTime(time.Duration(rng.IntN(3000)) * time.Millisecond)
-		case n < 10 && epochs == changevector.EpochsMax-1:
+		case n < 10 && epochCount == changevector.EpochsMax-1:
 			healAll()
 		case n == 7:
-			snapshot, epochsInSnapshot = victim.snapshot(), epochs
+			snapshot, epochCountAtSnapshot = victim.snapshot(), epochCount
 		case n == 8:
 			g.rollBack(replica, replica.snapshot())
-			epochs++
+			epochCount++
 		case n == 9:
 			g.network.Cut(victim.tag)
 			g.rollBack(victim, snapshot)
-			epochs = max(epochs, epochsInSnapshot) + 1
-			for id := range orders {
+			epochCount = max(epochCount, epochCountAtSnapshot) + 1
+			for id := range expectedOrders {
 				if !g.anyReplicaHas(id) {
-					delete(orders, id)
+					delete(expectedOrders, id)
 				}
 			}
 		default:
 			id := fmt.Sprint("orders/", step)
 			replica.putOrder(t, id)
-			orders[id] = true
+			expectedOrders[id] = true
 		}
 	}
 	healAll()
 	for _, replica := range g.replicas {
-		replica.wantOrders(t, len(orders))
+		replica.wantOrders(t, len(expectedOrders))
 	}
 }
 
@@ -507,9 +507,9 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
 			withEnv(t, func(env *testEnv) {
-				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
-				victim := x.replicas[0]
-				forward, reverse := env.addReplication(x, y).connect(0, 0), env.addReplication(y, x).connect(0, 0)
+				t, victimGroup, peerGroup := env.t, env.addGroup(1), env.addGroup(1)
+				victim := victimGroup.replicas[0]
+				forward, reverse := env.addReplication(victimGroup, peerGroup).connect(0, 0), env.addReplication(peerGroup, victimGroup).connect(0, 0)
 				victim.put(t, "docs/total", `{}`)
 				settle()
 				snapshot := victim.snapshot()
@@ -518,7 +518,7 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 				}
 				settle()
 				env.disconnectAll()
-				x.rollBack(victim, snapshot)
+				victimGroup.rollBack(victim, snapshot)
 				for i := range newWrites {
 					victim.putOrder(t, fmt.Sprint("orders/new-", i))
 				}
@@ -526,7 +526,7 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 				reverse.connect(0, 0)
 				settle()
 				victim.wantOrders(t, 10+newWrites)
-				y.replicas[0].wantOrders(t, 10+newWrites)
+				peerGroup.replicas[0].wantOrders(t, 10+newWrites)
 
 				// The rollback is repaired once, and new writes are not sent back.
 				sent, _ := reverse.rows()
@@ -571,8 +571,8 @@ func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
 // source has already purged the tombstone, it cannot repeat the delete: the destination keeps the
 // document, and the task's status reports MissedDeletes.
 func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
-	for _, purges := range []bool{false, true} {
-		t.Run(fmt.Sprint("tombstones removed: ", purges), func(t *testing.T) {
+	for _, isTombstonePurged := range []bool{false, true} {
+		t.Run(fmt.Sprint("tombstones removed: ", isTombstonePurged), func(t *testing.T) {
 			withEnv(t, func(env *testEnv) {
 				t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
 				from, to := source.replicas[0], destination.replicas[0]
@@ -583,17 +583,17 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 				from.put(t, "docs/lost", `{}`)
 				from.do(t, &database.Delete{ID: "docs/deleted"})
 				settle()
-				if purges && source.purgeTombstones() != 1 {
+				if isTombstonePurged && source.purgeTombstones() != 1 {
 					t.Fatal("the tombstone was not removed")
 				}
 				task.disconnect()
 				destination.rollBack(to, snapshot)
 				task.connect(0, 0)
 				settle()
-				if got := task.status(0).MissedDeletes; got != purges {
-					t.Errorf("MissedDeletes = %v, want %v", got, purges)
+				if got := task.status(0).MissedDeletes; got != isTombstonePurged {
+					t.Errorf("MissedDeletes = %v, want %v", got, isTombstonePurged)
 				}
-				if purges {
+				if isTombstonePurged {
 					destination.wantIDs("docs/deleted", "docs/lost")
 				} else {
 					destination.wantIDs("docs/lost")

@@ -52,8 +52,10 @@ func (c *recordingConn) Read(b []byte) (int, error) {
 
 // newKeySource returns a value for testReplica.keys. The keys are derived from a database key that
 // consists of firstKeyByte followed by zeros.
-func newKeySource(first byte) func() *crypt.ExternalKeys {
-	return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
+func newKeySource(firstKeyByte byte) func() *crypt.ExternalKeys {
+	return func() *crypt.ExternalKeys {
+		return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{firstKeyByte}, replicaID(100))
+	}
 }
 
 // Replicas of an encrypted database send no data in plaintext, and a replica with a different key

@@ -108,7 +108,7 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 }
 
 // wantAttachmentContents checks the number of distinct attachment contents on every replica.
-func (g *group) wantContents(want int64) {
+func (g *group) wantAttachmentContents(want int64) {
 	g.t.Helper()
 	for _, replica := range g.replicas {
 		var found int64
@@ -129,7 +129,7 @@ func (g *group) wantContents(want int64) {
 func TestSet_RetriesUnreadableContent(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t := g.t
-		closed, err := database.Open(database.Options{
+		closedDB, err := database.Open(database.Options{
 			Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: replicaID(7), GroupID: replicaID(100),
 			Now: time.Now, Rand: rand.New(rand.NewPCG(7, 7)),
 			Logger: slog.New(slog.DiscardHandler),
@@ -137,16 +137,16 @@ func TestSet_RetriesUnreadableContent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := closed.Close(); err != nil {
+		if err := closedDB.Close(); err != nil {
 			t.Fatal(err)
 		}
-		g.replicas[0].contentSource.Store(closed)
+		g.replicas[0].contentSource.Store(closedDB)
 		g.replicas[0].put(t, "docs/1", `{}`)
 		must(t, g.replicas[0].attach(t, "docs/1", "a", "content"))
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		g.replicas[0].contentSource.Store(g.replicas[0].db)
 		g.wantSame()
-		g.wantContents(1)
+		g.wantAttachmentContents(1)
 	})
 }
 
@@ -163,7 +163,7 @@ func TestSet_ReplicatesAttachmentsAndStoresEachContentOnce(t *testing.T) {
 		if got := g.wantSame(); strings.Count(got, `"Name"`) != 3 {
 			t.Errorf("the metadata does not list the attachments, counters or time series that were written:\n%s", got)
 		}
-		g.wantContents(2)
+		g.wantAttachmentContents(2)
 	})
 }
 

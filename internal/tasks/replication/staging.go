@@ -70,12 +70,12 @@ func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
 	stall := time.NewTicker(stagingStallTimeout)
 	defer stall.Stop()
 	sent := s.staging.chunksSent.Load()
-	for missing, pending := quorum.Needed, len(links); missing > 0 && pending > 0; {
+	for stillNeeded, pending := quorum.Needed, len(links); stillNeeded > 0 && pending > 0; {
 		select {
 		case err := <-results:
 			pending--
 			if err == nil {
-				missing--
+				stillNeeded--
 			}
 		case <-stall.C:
 			before := sent

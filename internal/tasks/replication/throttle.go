@@ -83,7 +83,7 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 	defer s.mu.Unlock()
 	t := &s.throttle
 	if confirmed, received, ok := s.majorityProgressLocked(); ok {
-		isNearlyConfirmed := lastEtag-confirmed <= t.window(now, confirmed)
+		isNearlyConfirmed := lastEtag-confirmed <= t.confirmedPerLagTarget(now, confirmed)
 		written := lastEtag - t.admittedEtag // meaningless if an epoch has made the etags skip
 		isGaining := received >= catchUpFactor*written
 		isFirstBatch := arrived.Sub(t.admittedAt) > loadIdleTimeout || written >= epochGapMin
@@ -125,7 +125,7 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 // confirmedPerLagTarget adds confirmed, the majority's current etag, to the history. It returns how
 // many changes the majority confirms in loadLagTarget at its recent rate. That is 0 at the start of
 // a load.
-func (t *throttle) window(now time.Time, confirmed int64) int64 {
+func (t *throttle) confirmedPerLagTarget(now time.Time, confirmed int64) int64 {
 	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
 		t.history = nil // the etags that an epoch skips are not progress
 	}

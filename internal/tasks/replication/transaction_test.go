@@ -48,26 +48,26 @@ func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
-		sizes := map[string]int{"few": 3, "many": 3000, "next": 10, "long": 600, "last": 3}
+		documentCounts := map[string]int{"few": 3, "many": 3000, "next": 10, "long": 600, "last": 3}
 		for _, prefix := range []string{"few", "many", "next", "long", "last"} {
-			length := 10
+			textBytes := 10
 			if prefix == "long" {
-				length = 5000
+				textBytes = 5000
 			}
-			a.putBatch(t, prefix, sizes[prefix], length)
+			a.putBatch(t, prefix, documentCounts[prefix], textBytes)
 		}
 		a.putBatch(t, "huge", 20, 1<<20)
 		g.network.Heal("B")
 		for until := time.Now().Add(time.Minute); time.Now().Before(until); {
 			ctx, cancel := contextUntil(t, until)
-			last := int64(0)
-			must(t, b.db.View(func(tx *storage.ReadTx) (err error) { last, err = b.db.Store().LastEtag(tx); return err }))
-			for prefix, want := range sizes {
+			lastEtag := int64(0)
+			must(t, b.db.View(func(tx *storage.ReadTx) (err error) { lastEtag, err = b.db.Store().LastEtag(tx); return err }))
+			for prefix, want := range documentCounts {
 				if got := b.countByPrefix(t, prefix); got != 0 && got != want {
 					t.Fatalf("%d documents of a transaction are visible, want 0 or %d", got, want)
 				}
 			}
-			_, _ = b.db.Await(ctx, last)
+			_, _ = b.db.Await(ctx, lastEtag)
 			cancel()
 		}
 		if got := b.countByPrefix(t, "huge"); got != 20 {

@@ -12,7 +12,7 @@ import (
 // its latest version.
 func CountConflicts(db *database.DB, limit int64) (count int64, since time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		for versions, err := range db.Store().InConflict(tx, "") {
+		for versions, err := range db.Store().DocumentsInConflict(tx, "") {
 			if err != nil {
 				return err
 			}

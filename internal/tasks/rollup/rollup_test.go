@@ -52,14 +52,14 @@ func (db *testDB) changeSeries(in bundle.SeriesChange) {
 	db.MustDo(&database.ChangeSeries{In: in})
 }
 
-func (db *testDB) apply(config *timeseries.Configuration) {
+func (db *testDB) applyPolicies(config *timeseries.Configuration) {
 	db.t.Helper()
 	_, err := rollup.Apply(context.Background(), db.DB.DB, config, db.Now())
 	must(db.t, err)
 }
 
-// read returns all entries of the named series, or nil if it does not exist.
-func (db *testDB) read(name string) (list []timeseries.Entry) {
+// readSeries returns all entries of the named series, or nil if it does not exist.
+func (db *testDB) readSeries(name string) (list []timeseries.Entry) {
 	db.t.Helper()
 	db.MustView(func(tx *storage.ReadTx) error {
 		view, _, ok, err := db.Store().Series(tx, "users/1", name)
@@ -77,7 +77,7 @@ func (db *testDB) read(name string) (list []timeseries.Entry) {
 
 func (db *testDB) wantEntries(name string, want []timeseries.Entry) {
 	db.t.Helper()
-	if diff := cmp.Diff(want, db.read(name), cmpopts.EquateEmpty()); diff != "" {
+	if diff := cmp.Diff(want, db.readSeries(name), cmpopts.EquateEmpty()); diff != "" {
 		db.t.Fatalf("%s at %s (-want +got):\n%s", name, db.Now(), diff)
 	}
 }
@@ -92,14 +92,14 @@ func parseConfig(t rapid.TB, rawRetention string, policies string) *timeseries.C
 	return config
 }
 
-func seconds(n int) string { return fmt.Sprintf(`{"Value":%d,"Unit":"Second"}`, n) }
+func secondsJSON(n int) string { return fmt.Sprintf(`{"Value":%d,"Unit":"Second"}`, n) }
 
-func policy(name string, aggregation, retention int) string {
-	return fmt.Sprintf(`{"Name":%q,"AggregationTime":%s,"RetentionTime":%s}`, name, seconds(aggregation), seconds(retention))
+func policyJSON(name string, frameSeconds, retentionSeconds int) string {
+	return fmt.Sprintf(`{"Name":%q,"AggregationTime":%s,"RetentionTime":%s}`, name, secondsJSON(frameSeconds), secondsJSON(retentionSeconds))
 }
 
 // foreverJSON is the retention time that keeps entries forever.
-const forever = `{"Value":2147483647,"Unit":"None"}`
+const foreverJSON = `{"Value":2147483647,"Unit":"None"}`
 
 func toInstant(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
@@ -129,7 +129,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		db := openTestDB(t)
 		defer db.MustClose()
-		config := parseConfig(t, seconds(rawRetention), policy("ByTen", 10, byTenRetention)+","+policy("ByMinute", 60, byMinuteRetention))
+		config := parseConfig(t, secondsJSON(rawRetention), policyJSON("ByTen", 10, byTenRetention)+","+policyJSON("ByMinute", 60, byMinuteRetention))
 		written := map[timeseries.Instant]float64{}
 		retentionCutoff := func(retention int) timeseries.Instant {
 			return toInstant(db.Now().Add(-time.Duration(retention) * time.Second))
@@ -162,10 +162,10 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 				db.SetNow(db.Now().Add(time.Duration(rapid.SampledFrom([]int{1, 7, 10, 61, 300}).Draw(t, "seconds")) * time.Second))
 			},
 			"": func(*rapid.T) {
-				db.apply(config)
+				db.applyPolicies(config)
 				db.wantEntries("HR@ByTen", bruteForce(written, 10_000, retentionCutoff(byTenRetention), toInstant(db.Now())))
 				db.wantEntries("HR@ByMinute", bruteForce(written, 60_000, retentionCutoff(byMinuteRetention), toInstant(db.Now())))
-				for _, e := range db.read("HR") {
+				for _, e := range db.readSeries("HR") {
 					if e.At < retentionCutoff(rawRetention) {
 						t.Fatalf("the raw entry at %s still exists at %s, past its retention time", e.At, db.Now())
 					}
@@ -188,9 +188,9 @@ func TestApply_RecomputesAfterPolicyChange(t *testing.T) {
 	}
 	db.changeSeries(in)
 	db.SetNow(baseTime.Add(601 * time.Second))
-	db.apply(parseConfig(t, forever, policy("Some", 10, 1e6)))
+	db.applyPolicies(parseConfig(t, foreverJSON, policyJSON("Some", 10, 1e6)))
 	db.wantEntries("HR@Some", bruteForce(written, 10_000, 0, toInstant(db.Now())))
-	db.apply(parseConfig(t, forever, policy("Some", 60, 1e6)))
+	db.applyPolicies(parseConfig(t, foreverJSON, policyJSON("Some", 60, 1e6)))
 	db.wantEntries("HR@Some", bruteForce(written, 60_000, 0, toInstant(db.Now())))
 }
 
@@ -199,18 +199,18 @@ func TestApply_RecomputesAfterPolicyChange(t *testing.T) {
 func TestApply_RemovesRollupsOfDeletedSeries(t *testing.T) {
 	db := openTestDB(t)
 	defer db.MustClose()
-	config := parseConfig(t, seconds(60), policy("ByTen", 10, 1e6))
+	config := parseConfig(t, secondsJSON(60), policyJSON("ByTen", 10, 1e6))
 	entryAt := func(second int) timeseries.Entry {
 		return timeseries.Entry{At: timeseries.InstantOf(baseTime.Add(time.Duration(second) * time.Second)), Values: []float64{1}}
 	}
 	db.changeSeries(bundle.SeriesChange{Appends: []timeseries.Entry{entryAt(0), entryAt(70), entryAt(80)}})
 	db.SetNow(baseTime.Add(100 * time.Second))
-	db.apply(config)
-	if got := db.read("HR@ByTen"); len(got) != 3 {
+	db.applyPolicies(config)
+	if got := db.readSeries("HR@ByTen"); len(got) != 3 {
 		t.Fatalf("rollup entries = %v, want 3", got)
 	}
 	db.changeSeries(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
-	db.apply(config)
+	db.applyPolicies(config)
 	db.wantEntries("HR@ByTen", []timeseries.Entry{{At: entryAt(0).At, Values: []float64{1, 1, 1, 1, 1, 1}}})
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		for r, err := range db.Store().DueSeries(tx, config, toInstant(db.Now()), nil) {
@@ -236,7 +236,7 @@ func TestApply_RemovesRollupsOfSeriesDeletedBeforeFirstPass(t *testing.T) {
 	db.SetNow(baseTime.Add(100 * time.Second))
 	db.changeSeries(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
 	db.changeSeries(bundle.SeriesChange{Appends: []timeseries.Entry{entryAt(85, 2)}})
-	db.apply(parseConfig(t, seconds(60), policy("ByTen", 10, 1e6)))
+	db.applyPolicies(parseConfig(t, secondsJSON(60), policyJSON("ByTen", 10, 1e6)))
 	db.wantEntries("HR@ByTen", []timeseries.Entry{entryAt(0, 1, 1, 1, 1, 1, 1), entryAt(80, 2, 2, 2, 2, 2, 1)})
 }
 
@@ -254,12 +254,12 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	db.changeSeries(in)
 	db.SetNow(baseTime.Add(3 * time.Hour))
 	before := db.Batches().Commands
-	db.apply(parseConfig(t, seconds(1), policy("BySecond", 1, 1e6)))
+	db.applyPolicies(parseConfig(t, secondsJSON(1), policyJSON("BySecond", 1, 1e6)))
 	db.wantEntries("HR@BySecond", bruteForce(written, 1000, 0, toInstant(db.Now())))
 	if got := db.Batches().Commands - before; got < 3 {
 		t.Errorf("%d commands for 10,000 frames, want at least 3", got)
 	}
-	if left := db.read("HR"); len(left) != 0 {
+	if left := db.readSeries("HR"); len(left) != 0 {
 		t.Errorf("%d raw entries are left, want 0", len(left))
 	}
 }
@@ -279,7 +279,7 @@ func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	db.changeSeries(in)
 	db.changeSeries(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: in.Appends[entries-10].At}}})
 	db.SetNow(in.Appends[entries-5].At.Time().Add(60 * time.Second))
-	db.apply(parseConfig(t, seconds(60), ""))
+	db.applyPolicies(parseConfig(t, secondsJSON(60), ""))
 	db.wantEntries("HR", in.Appends[entries-5:])
 	stats, err := db.Stats()
 	must(t, err)

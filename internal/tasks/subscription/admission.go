@@ -111,7 +111,7 @@ func (r *run) admit(opts WorkerOptions, kind workerKind) (*Worker, error) {
 	switch decision {
 	case admitReplace:
 		r.standby = slices.Insert(r.standby, 0, w)
-		w.takeOverTimer = time.AfterFunc(takeOverWait, func() { r.replace(incumbent, w) })
+		w.takeOverTimer = time.AfterFunc(takeOverWait, func() { r.forceTakeOver(incumbent, w) })
 	case admitWait:
 		r.standby = append(r.standby, w)
 	default:
@@ -172,7 +172,7 @@ func (r *run) promoteStandbyLocked() {
 
 // forceTakeOver runs takeOverWait after newcomer has connected. It ends the worker old, even if old
 // has not acknowledged its batch yet, unless newcomer has left in the meantime.
-func (r *run) replace(old, newcomer *Worker) {
+func (r *run) forceTakeOver(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if newcomer.err == nil {

@@ -79,10 +79,10 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	}
 	minDelay, maxDelay := r.def.Backoff()
 	d.queue = newQueue(queueOptions{
-		revisions: matcher.Revisions(), retries: r.def.Retries, retryAfter: minDelay, retryAfterMax: maxDelay,
+		revisions: matcher.Revisions(), triesMax: r.def.Retries, retryAfter: minDelay, retryAfterMax: maxDelay,
 		readAheadMax: readAheadMax, pauseThreshold: retriesPauseThreshold,
 	})
-	d.retrySync = retrySync{list: deadletter.List{DB: opts.DB, Task: r.def.ID}, isPartial: true}
+	d.retrySync = retrySync{list: deadletter.List{DB: opts.DB, Task: r.def.ID}, hasUnloadedRetries: true}
 	d.saver = &saver{run: r, cursor: d.cursor, wake: make(chan struct{}, 1)}
 	return d, nil
 }
@@ -109,7 +109,7 @@ func (d *dispatcher) step(ctx context.Context) error {
 	if err := cmp.Or(err, d.flushEffects(ctx)); err != nil || del != nil || progressed {
 		return err
 	}
-	if err := d.closeIdleWorker(req.worker); err != nil {
+	if err := d.handleEmptyFill(req.worker); err != nil {
 		return err
 	}
 	return d.wait(ctx, true)
@@ -206,8 +206,8 @@ func (d *dispatcher) assign(del *delivery) {
 // handleEmptyFill is called when fill has found no documents for the worker served. It updates
 // stallReason, and ends a worker that has set CloseWhenNoDocsLeft. A polling worker is ended at
 // once. Any other worker is ended only if no document is unread, in flight or waiting for a retry.
-func (d *dispatcher) closeIdleWorker(served *Worker) error {
-	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
+func (d *dispatcher) handleEmptyFill(served *Worker) error {
+	isDrained := d.queue.count == 0 && !d.hasUnloadedRetries && d.cursor.CaughtUp()
 	// Advance first, so that the status shows the final position once the worker has ended.
 	if isDrained && served.opts.CloseWhenNoDocsLeft && d.positionDirty {
 		if err := d.advance(); err != nil {
@@ -292,7 +292,7 @@ func (d *dispatcher) nextWakeup(hasRequest bool) (time.Duration, bool) {
 		if due := d.queue.nextDue(d.snapshotAt); !due.IsZero() {
 			delays = append(delays, due.Sub(d.hub.opts.Now()))
 		}
-		if d.needsRecheck || d.isPartial {
+		if d.needsRecheck || d.hasUnloadedRetries {
 			delays = append(delays, recheckInterval)
 		}
 	}

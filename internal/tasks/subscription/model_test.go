@@ -70,7 +70,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 		model := &queueModel{
 			t: t, seed: seed, rand: r, keyCount: r.IntN(3) * 3, now: time.Unix(1e9, 0), caseCounts: caseCounts,
 			opts: queueOptions{
-				revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second,
+				revisions: seed%5 == 0, triesMax: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second,
 				readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4),
 			},
 			current: map[string]*version{}, records: map[deadletter.Key]deadletter.Entry{}, saved: map[int64]bool{},
@@ -116,7 +116,7 @@ func (m *queueModel) step() {
 }
 
 func (m *queueModel) write() {
-	v := &version{matches: m.rand.IntN(8) > 0, throws: m.opts.retries > 0 && m.rand.IntN(25) == 0}
+	v := &version{matches: m.rand.IntN(8) > 0, throws: m.opts.triesMax > 0 && m.rand.IntN(25) == 0}
 	v.etag, v.id = int64(len(m.versions)+1), fmt.Sprint("d", m.rand.IntN(25))
 	v.vector = fmt.Sprint(v.etag)
 	if m.keyCount > 0 {
@@ -127,7 +127,7 @@ func (m *queueModel) write() {
 
 // isInFeed reports whether the feed still has v: either v is the current version of its document,
 // or the subscription delivers revisions.
-func (m *queueModel) exists(v *version) bool { return m.opts.revisions || m.current[v.id] == v }
+func (m *queueModel) isInFeed(v *version) bool { return m.opts.revisions || m.current[v.id] == v }
 
 // lookupRecord returns the retry or dead letter for exactly the version v, if there is one.
 func (m *queueModel) lookupRecord(v *version) (deadletter.Entry, bool) {
@@ -145,7 +145,7 @@ func (m *queueModel) failOver() {
 }
 
 func (m *queueModel) loadRetry(v *version) {
-	if record, ok := m.lookupRecord(v); ok && !record.Dead && m.exists(v) {
+	if record, ok := m.lookupRecord(v); ok && !record.Dead && m.isInFeed(v) {
 		m.q.loadRetry(v.row, record.Tries, record.NextTry)
 	}
 }
@@ -169,7 +169,7 @@ func (m *queueModel) fill(size, workers int) {
 	}
 	sel := q.newSelection(m.now, size, workers)
 	for e := range sel.waiting() {
-		if v := m.versions[e.etag-1]; m.exists(v) {
+		if v := m.versions[e.etag-1]; m.isInFeed(v) {
 			m.take(sel, e)
 		} else {
 			q.supersede(e)
@@ -192,7 +192,7 @@ func (m *queueModel) read(sel *selection, enough func() bool) {
 			return
 		}
 		v := m.versions[m.readPos]
-		if m.readPos++; !m.exists(v) || m.closed[v.etag] {
+		if m.readPos++; !m.isInFeed(v) || m.closed[v.etag] {
 			continue
 		}
 		if _, ok := m.lookupRecord(v); ok {
@@ -247,12 +247,12 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 			}
 		}
 		record, isStored := m.lookupRecord(v)
-		if v.confirmed || !v.matches || !m.exists(v) || isStored && (record.Dead || record.NextTry.After(m.now)) {
+		if v.confirmed || !v.matches || !m.isInFeed(v) || isStored && (record.Dead || record.NextTry.After(m.now)) {
 			m.failf("%+v must not be delivered at %v, with the record %+v", v, m.now, record)
 		}
 		for _, older := range m.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
-			if shareGroup(older.row, v.row) && m.exists(older) && older.matches && !older.handled && !older.wasDead &&
+			if shareGroup(older.row, v.row) && m.isInFeed(older) && older.matches && !older.handled && !older.wasDead &&
 				!slices.ContainsFunc(batch[:i], isBefore) {
 				m.failf("%v overtakes %v", v.row, older.row)
 			}
@@ -264,12 +264,12 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 
 // settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
 // probability 1/failOneIn; 0 means never.
-func (m *queueModel) settle(i int, batchOutcome outcome, oneIn int) {
+func (m *queueModel) settle(i int, batchOutcome outcome, failOneIn int) {
 	batch := m.batches[i]
 	m.batches = slices.Delete(m.batches, i, i+1)
 	r := result{outcome: batchOutcome, failed: map[string]Failure{}, reason: "no answer"}
 	for _, e := range batch {
-		if m.countCase("stale", e.stale); oneIn > 0 && m.rand.IntN(oneIn) == 0 {
+		if m.countCase("stale", e.stale); failOneIn > 0 && m.rand.IntN(failOneIn) == 0 {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
@@ -297,8 +297,8 @@ func (m *queueModel) flush() {
 			continue
 		}
 		m.records[key] = *record
-		if record.Dead != (m.opts.retries > 0 && record.Tries >= m.opts.retries) {
-			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.opts.retries)
+		if record.Dead != (m.opts.triesMax > 0 && record.Tries >= m.opts.triesMax) {
+			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.opts.triesMax)
 		}
 		m.countCase("dead letter", record.Dead)
 		m.countCase("stored while blocked", record.Tries == 0)
@@ -323,7 +323,7 @@ func (m *queueModel) save() {
 	m.saved = maps.Clone(m.closed)
 	for _, v := range m.versions {
 		_, isStored := m.lookupRecord(v)
-		if m.saved[v.etag] && m.exists(v) && v.matches && !v.handled && !isStored {
+		if m.saved[v.etag] && m.isInFeed(v) && v.matches && !v.handled && !isStored {
 			m.failf("the saved position has passed %v, which is neither handled nor stored", v.row)
 		}
 		v.confirmed = v.handled && m.saved[v.etag] && !isStored
@@ -342,7 +342,7 @@ func (m *queueModel) drain() {
 		}
 	}
 	for _, v := range m.versions {
-		if record, ok := m.lookupRecord(v); m.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
+		if record, ok := m.lookupRecord(v); m.isInFeed(v) && v.matches && !v.handled && !(ok && record.Dead) {
 			m.failf("%v was never handled, and is not a dead letter", v.row)
 		}
 	}

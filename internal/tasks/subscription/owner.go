@@ -55,7 +55,7 @@ func closingError(name string) error {
 func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	timeout := time.NewTimer(claimWait)
 	defer timeout.Stop()
-	var leaderless <-chan time.Time
+	var leaderlessTimeout <-chan time.Time
 	for caughtUp := false; ; {
 		s, changed := h.opts.Cluster.Changed()
 		def, err := h.lookupOwned(s, name)
@@ -83,12 +83,12 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		}
 		hasLeader, leaderChanged := h.opts.Cluster.HasLeader()
 		if hasLeader || len(s.Nodes) == 1 {
-			leaderless = nil
-		} else if leaderless == nil {
-			leaderless = time.After(leaderWait)
+			leaderlessTimeout = nil
+		} else if leaderlessTimeout == nil {
+			leaderlessTimeout = time.After(leaderWait)
 		}
 		select {
-		case <-leaderless: // this node may be partitioned, and another may have taken over
+		case <-leaderlessTimeout: // this node may be partitioned, and another may have taken over
 			return nil, h.noLeaderError(def.Name)
 		case <-leaderChanged:
 		case <-changed:

@@ -16,7 +16,7 @@ type queueOptions struct {
 	revisions bool
 	// triesMax is the number of failed deliveries after which an entry becomes a dead letter; 0
 	// means no limit. It is the subscription's option Retries.
-	retries                      int
+	triesMax                     int
 	retryAfter, retryAfterMax    time.Duration
 	readAheadMax, pauseThreshold int
 }

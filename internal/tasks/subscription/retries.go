@@ -20,14 +20,14 @@ import (
 // not kept in memory.
 type retrySync struct {
 	// list holds the subscription's records.
-	list         deadletter.List
-	snapshotAt   time.Time // when fill took its last snapshot of the database
-	syncedTo     int64     // the last etag of that snapshot
-	hasRecords   bool      // the list had records in that snapshot
-	isPartial    bool      // the database may have retries that are not in the queue, and that recheck must load
-	needsRecheck bool      // the queue may have retries whose records were removed, for example by a user
-	checkedAt    time.Time // time of the last recheck; monotonic
-	clearedTo    int64     // the records of documents deleted up to this etag have been cleared
+	list               deadletter.List
+	snapshotAt         time.Time // when fill took its last snapshot of the database
+	syncedTo           int64     // the last etag of that snapshot
+	hasRecords         bool      // the list had records in that snapshot
+	hasUnloadedRetries bool      // the database may have retries that are not in the queue, and that recheck must load
+	needsRecheck       bool      // the queue may have retries whose records were removed, for example by a user
+	checkedAt          time.Time // time of the last recheck; monotonic
+	clearedTo          int64     // the records of documents deleted up to this etag have been cleared
 
 	// These channels are closed by the first write after that snapshot: listWritten by a write of a
 	// record, and sourceWritten by a write to the subscribed collection.
@@ -47,7 +47,7 @@ func (d *dispatcher) syncRetries(tx storage.Tx) error {
 		return err
 	}
 	if d.hasRecords = !isEmpty; isEmpty && len(d.queue.stored) == 0 {
-		d.isPartial, d.needsRecheck = false, false
+		d.hasUnloadedRetries, d.needsRecheck = false, false
 		return nil
 	}
 	if since > 0 {
@@ -65,7 +65,7 @@ func (d *dispatcher) syncRetries(tx storage.Tx) error {
 			}
 		}
 	}
-	if (d.needsRecheck || d.isPartial) && time.Since(d.checkedAt) >= recheckInterval {
+	if (d.needsRecheck || d.hasUnloadedRetries) && time.Since(d.checkedAt) >= recheckInterval {
 		return d.recheck(tx)
 	}
 	return nil
@@ -84,10 +84,10 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 			d.queue.discardRetry(e)
 		}
 	}
-	if d.needsRecheck = false; !d.isPartial || len(d.queue.stored) >= retriesPauseThreshold {
+	if d.needsRecheck = false; !d.hasUnloadedRetries || len(d.queue.stored) >= retriesPauseThreshold {
 		return nil
 	}
-	d.isPartial = false
+	d.hasUnloadedRetries = false
 	for record, err := range d.list.All(tx, deadletter.Retrying) {
 		if err == nil {
 			err = d.loadRecord(tx, &record)
@@ -96,7 +96,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 			return err
 		}
 		if len(d.queue.stored) >= loadedRetriesMax {
-			d.isPartial = true
+			d.hasUnloadedRetries = true
 			break
 		}
 	}
@@ -122,7 +122,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 		}
 		return nil
 	case e == nil && len(q.stored) >= loadedRetriesMax:
-		d.isPartial = true
+		d.hasUnloadedRetries = true
 		return nil
 	}
 	r, ok, err := d.loadRecordRow(tx, record)
@@ -133,7 +133,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	case ok && r.ChangeVector == record.ChangeVector:
 		q.loadRetry(d.queueRow(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
-		d.isPartial = true // the failed version has not been replicated here yet, so let recheck try again
+		d.hasUnloadedRetries = true // the failed version has not been replicated here yet, so let recheck try again
 	default:
 		if e != nil {
 			q.discardRetry(e)

@@ -67,7 +67,7 @@ func (r *fakeReplicas) Replicated() (int64, bool, <-chan struct{}) {
 
 func (r *fakeReplicas) ReplicatedToAll() int64 { return r.replicated.Load() }
 
-func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
+func TestRetries_AckWaitsUntilAnotherReplicaHasTheRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := &fakeReplicas{caughtUp: make(chan struct{})}
 		n := newNode(t, nil, subscription.Options{Replicas: other})
@@ -283,7 +283,7 @@ func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 	})
 }
 
-func TestScriptErrors_AreFailuresWithRetries(t *testing.T) {
+func TestScriptErrors_CountAsFailedDeliveriesOnlyWithRetryLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts the script engine")
 	}

@@ -91,7 +91,7 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 // or a repeated loss, but only if the subscription has a retry limit. Without a retry limit, a
 // disconnect is ignored altogether, and does not start the bisection either.
 func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time) {
-	if r.outcome == lost && q.retries == 0 {
+	if r.outcome == lost && q.triesMax == 0 {
 		return
 	}
 	e.losses++
@@ -99,7 +99,7 @@ func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time)
 	switch {
 	case batchSize > 1 && repeated:
 		e.batchSizeMax = ceilDiv(batchSize, 2)
-	case batchSize == 1 && (r.outcome == rejected || q.retries > 0 && (repeated || r.outcome == timedOut)):
+	case batchSize == 1 && (r.outcome == rejected || q.triesMax > 0 && (repeated || r.outcome == timedOut)):
 		e.batchSizeMax = 1
 		q.fail(e, now, Failure{Error: r.reason})
 	}
@@ -110,7 +110,7 @@ func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time)
 func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	e.tries++
 	e.sends = max(e.sends, e.tries)
-	if q.retries == 0 || e.tries < q.retries {
+	if q.triesMax == 0 || e.tries < q.triesMax {
 		e.due = now.Add(cmp.Or(failure.RetryAfter, q.backoff(e.tries)))
 		q.store(e, now, failure.Error)
 		return

@@ -50,9 +50,9 @@ func (s source) queueRow(r *feed.Row) row {
 	var key string
 	switch {
 	case !r.Deleted:
-		key = s.matcher.Key(&r.Document)
+		key = s.matcher.OrderingKey(&r.Document)
 	case r.Previous != nil:
-		key = s.matcher.Key(r.Previous)
+		key = s.matcher.OrderingKey(r.Previous)
 	}
 	if len(key) > keyBytesMax {
 		sum := sha256.Sum256([]byte(key))

@@ -52,7 +52,7 @@ func BenchmarkExport(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				e := plainExportOptions(dump.DefaultOptions())
+				e := uncompressedDumpOptions(dump.DefaultOptions())
 				e.CompressionAlgorithm = compression
 				if _, err := transfer.Export(b.Context(), db, nil, io.Discard, e, ignoreReport); err != nil {
 					b.Fatal(err)

@@ -164,7 +164,7 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 		}
 	}
 	if len(commands) > 0 {
-		if err := c.write(ctx, commands); err != nil {
+		if err := c.writeCommands(ctx, commands); err != nil {
 			return err
 		}
 		c.markWritten(commands...)
@@ -187,7 +187,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	case e.problem != nil:
 		return c.recordProblem(e)
 	case e.command != nil:
-		err = c.write(ctx, []*entry{e})
+		err = c.writeCommands(ctx, []*entry{e})
 	case e.exchange != nil:
 		err = c.writeExchanges(ctx, []*entry{e})
 	case e.clusterOp != nil && !c.importer.options.DryRun:
@@ -211,7 +211,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 
 // writeCommands runs the database commands of entries in one transaction, so either all of them
 // take effect or none does.
-func (c *committer) write(ctx context.Context, entries []*entry) error {
+func (c *committer) writeCommands(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return c.dryRunWrite(entries)
 	}

@@ -107,12 +107,12 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 		return &dump.ChunkError{Hash: c.hash, Msg: "the content has another hash, " + content.Hash.String()}
 	}
 	c.pending = append(c.pending, &content)
-	return imp.addPending(ctx, &content)
+	return imp.countPending(ctx, &content)
 }
 
 // countPending counts a content that the caller has just added to pending or inline, and flushes
 // the pending contents if there are enough.
-func (imp *importer) addPending(ctx context.Context, content *bundle.Content) error {
+func (imp *importer) countPending(ctx context.Context, content *bundle.Content) error {
 	c := &imp.contents
 	imp.batch.counts[dump.Attachments].WrittenCount++
 	if c.pendingBytes += len(content.Rest); c.pendingBytes >= pendingContentBytes || len(c.pending)+len(c.inline) >= pendingContentsMax {

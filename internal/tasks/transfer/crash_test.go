@@ -20,16 +20,16 @@ import (
 // simulates power cuts at evenly spaced operations.
 func TestImport_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	crashImages := 60
+	powerCuts := 60
 	if testing.Short() {
-		crashImages = 20
+		powerCuts = 20
 	}
-	valuesCluster := newEmptyCluster(t)
-	file := sampleDump(t, valuesCluster)
+	emptyCluster := newEmptyCluster(t)
+	file := sampleDump(t, emptyCluster)
 	o := transfer.ImportOptions{}
 	o.SetBatchSize(4)
 	disk := memfs.New(memfs.Record())
-	uninterrupted := newTarget(t, disk, valuesCluster)
+	uninterrupted := newTarget(t, disk, emptyCluster)
 	type progressReport struct {
 		op   int
 		mark string
@@ -43,8 +43,8 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 		t.Fatalf("only %d reports: too few for a meaningful test", len(reports))
 	}
 	random, modes, ops := rand.New(rand.NewPCG(1, 2)), memfs.CrashModes(), disk.OpCount()+1
-	for i := range crashImages {
-		op, mode, seed := i*ops/crashImages, modes[i%len(modes)], random.Uint64()
+	for i := range powerCuts {
+		op, mode, seed := i*ops/powerCuts, modes[i%len(modes)], random.Uint64()
 		o.Resume = dump.Mark{}
 		for _, r := range reports[1:] {
 			if r.op <= op {
@@ -52,7 +52,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 				must(t, err)
 			}
 		}
-		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), valuesCluster)
+		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), emptyCluster)
 		resumed.cluster = uninterrupted.cluster // the cluster state is on another disk, and survives
 		if _, err := resumed.importFile(bytes.NewReader(file), o); err != nil {
 			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)

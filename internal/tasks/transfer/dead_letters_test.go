@@ -20,7 +20,7 @@ func TestTransfer_SkipsDeadLetters(t *testing.T) {
 	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
 	put(t, db, "orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	var file bytes.Buffer
-	if _, err := transfer.Export(t.Context(), db, nil, &file, plainExportOptions(dump.DefaultOptions()), ignoreReport); err != nil || strings.Contains(file.String(), "@failed") {
+	if _, err := transfer.Export(t.Context(), db, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport); err != nil || strings.Contains(file.String(), "@failed") {
 		t.Fatalf("Export() wrote %s with error %v, want no dead letter and no error", &file, err)
 	}
 	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})

@@ -156,7 +156,7 @@ func (e *exporter) exportTombstones() error {
 func (e *exporter) exportConflicts() error {
 	after := ""
 	return e.walk(dump.Conflicts, func(tx *storage.ReadTx) (more bool, err error) {
-		for versions, err := range e.db.Store().InConflict(tx, after) {
+		for versions, err := range e.db.Store().DocumentsInConflict(tx, after) {
 			if err != nil {
 				return false, err
 			}

@@ -20,14 +20,14 @@ import (
 type sourceKeys struct {
 	// the first key that is unique only within its table, such as 1, and the ID prefix that it was
 	// given
-	prefix, example string
-	field           string // "id" or "_id", if the first document without an ID has that field
-	checked         bool
+	prefix, exampleKey string
+	unusedKeyField     string // "id" or "_id", if the first document without an ID has that field
+	isUnusedKeyChecked bool
 }
 
 func (k *sourceKeys) recordLocalKey(prefix, key string) {
-	if k.example == "" {
-		k.prefix, k.example = prefix, key
+	if k.exampleKey == "" {
+		k.prefix, k.exampleKey = prefix, key
 	}
 }
 
@@ -35,33 +35,33 @@ func (k *sourceKeys) recordLocalKey(prefix, key string) {
 // "_id". Plain JSON does not reveal that a database wrote it, so that field is not used as the ID.
 // Users expect their keys to be kept, though, so the report mentions it.
 func (k *sourceKeys) checkUnusedKey(doc jsondoc.Doc) {
-	if k.checked {
+	if k.isUnusedKeyChecked {
 		return
 	}
-	k.checked = true
+	k.isUnusedKeyChecked = true
 	for _, name := range []string{"id", "_id"} {
 		if _, err := extractKey(doc, name); err == nil {
-			k.field = name
+			k.unusedKeyField = name
 		}
 	}
 }
 
 func (k *sourceKeys) addNotes(s *fileState) {
 	switch {
-	case k.example == "":
+	case k.exampleKey == "":
 	case k.prefix == "":
 		s.warnings = append(s.warnings,
 			fmt.Sprintf("IDs such as %q have no prefix, so another table with the same keys would overwrite these documents; set a collection or an ID prefix",
-				k.example))
+				k.exampleKey))
 	default:
 		s.notes = append(s.notes,
-			fmt.Sprintf("keys got a prefix, as other collections may use the same ones: %s became %s", k.example, k.prefix+k.example))
+			fmt.Sprintf("keys got a prefix, as other collections may use the same ones: %s became %s", k.exampleKey, k.prefix+k.exampleKey))
 	}
-	if k.field != "" {
+	if k.unusedKeyField != "" {
 		s.notes = append(s.notes,
 			fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them "+
 				"and import the file again with %[1]q as the ID field",
-				k.field))
+				k.unusedKeyField))
 	}
 }
 
@@ -97,7 +97,7 @@ func (imp *importer) attachInline(ctx context.Context, list []dump.Attachment, r
 			Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length,
 		})
 		imp.contents.inline = append(imp.contents.inline, &content)
-		if err := imp.addPending(ctx, &content); err != nil {
+		if err := imp.countPending(ctx, &content); err != nil {
 			return err
 		}
 	}

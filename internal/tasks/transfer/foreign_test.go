@@ -17,7 +17,7 @@ import (
 )
 
 // importString imports the text file with the default dump.Options and without a cluster.
-func importForeign(t *testing.T, db *database.DB, file string, o transfer.ImportOptions) (transfer.Report, error) {
+func importString(t *testing.T, db *database.DB, file string, o transfer.ImportOptions) (transfer.Report, error) {
 	t.Helper()
 	o.Options = dump.DefaultOptions()
 	return transfer.Import(t.Context(), db, nil, strings.NewReader(file), o, ignoreReport)
@@ -43,7 +43,7 @@ func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	check := func(file string, o transfer.ImportOptions, want string) {
 		t.Helper()
-		r, err := importForeign(t, db, file, o)
+		r, err := importString(t, db, file, o)
 		if got := fmt.Sprint(err, r.Notes, r.Warnings); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", file, got, want)
 		}
@@ -90,33 +90,33 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	couchDump := `{"docs":[{"_id":"b","_attachments":{"x":{"data":"aGk="},"y":{"data":"aGk="},"z":{"data":""}}},{"_id":"_design/d"}]}`
 
 	// The file is truncated in the second chunk of the attachment.
-	stopped, err := importForeign(t, db, ravenDump[:len(ravenDump)/3*2+2000], transfer.ImportOptions{})
+	stopped, err := importString(t, db, ravenDump[:len(ravenDump)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
 		t.Fatalf("truncated file: got marker %s and error %v, want a marker after 1 item and an error", mark, err)
 	}
-	if _, err := importForeign(t, db, ravenDump, transfer.ImportOptions{Resume: mark}); err != nil {
+	if _, err := importString(t, db, ravenDump, transfer.ImportOptions{Resume: mark}); err != nil {
 		t.Fatal(err)
 	}
-	r, err := importForeign(t, db, couchDump, transfer.ImportOptions{})
+	r, err := importString(t, db, couchDump, transfer.ImportOptions{})
 	if want := (transfer.Counts{ReadCount: 2, WrittenCount: 1, SkippedCount: 1}); err != nil || r.Items["Documents"] != want {
 		t.Fatalf("got %+v and %v, want %+v", r.Items, err, want)
 	}
 
 	before := documentEtag(t, db, "b")
-	if _, err = importForeign(t, db, couchDump, transfer.ImportOptions{}); err != nil || documentEtag(t, db, "b") != before {
+	if _, err = importString(t, db, couchDump, transfer.ImportOptions{}); err != nil || documentEtag(t, db, "b") != before {
 		t.Errorf("a repeated import rewrote the document or failed: %v", err)
 	}
 	// Import the document with different attachments, and then with the same ones into another
 	// collection.
 	for _, collection := range []string{"", "Posts"} {
-		if _, err = importForeign(t, db, strings.Replace(couchDump, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
+		if _, err = importString(t, db, strings.Replace(couchDump, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	var file strings.Builder
-	if _, err := transfer.Export(t.Context(), db, nil, &file, plainExportOptions(dump.DefaultOptions()), ignoreReport); err != nil {
+	if _, err := transfer.Export(t.Context(), db, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]int{
@@ -130,7 +130,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 
 func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 	o := transfer.ImportOptions{DryRun: true, Read: dump.ReadOptions{Origin: dump.MongoDB}}
-	r, err := importForeign(t, nil, `{"_id":"aB"}{"_id":"aB"}{"_id":"Ab"}`, o)
+	r, err := importString(t, nil, `{"_id":"aB"}{"_id":"aB"}{"_id":"Ab"}`, o)
 	if want := (transfer.Counts{ReadCount: 3, WrittenCount: 2, ErroredCount: 1}); err != nil || r.Items["Documents"] != want {
 		t.Errorf("got %+v and %v, want %+v", r.Items, err, want)
 	}
@@ -147,7 +147,7 @@ func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 }
 
 func TestImport_TakesIDsFromAColumnWithADot(t *testing.T) {
-	r, err := importForeign(t, nil, "Order No.,b\nA1,2\n", transfer.ImportOptions{DryRun: true, IDProperty: "Order No."})
+	r, err := importString(t, nil, "Order No.,b\nA1,2\n", transfer.ImportOptions{DryRun: true, IDProperty: "Order No."})
 	if err != nil || r.Items["Documents"].WrittenCount != 1 {
 		t.Errorf("Import() = %+v, %v; want 1 document written", r.Items, err)
 	}

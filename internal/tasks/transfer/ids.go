@@ -77,7 +77,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 	var otherCase bool
 	// Keys from another database system may differ only in case, which IDs cannot. Only a dry run
 	// rejects such keys here. A real import detects them when it writes to the database.
-	if e.isDuplicate, otherCase = imp.ids.isDuplicate(e.id); otherCase && item.ForeignID && opts.DryRun {
+	if e.isDuplicate, otherCase = imp.ids.record(e.id); otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
 			ID: e.id, Reason: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
 		}
@@ -146,7 +146,7 @@ func uncompressedName(name string) string {
 
 // record remembers id, and reports whether the file has had this ID before, and whether it was in a
 // different case then.
-func (a *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
+func (a *idAssigner) record(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := a.seen[hash]
 	if !seen && len(a.seen) < idsSeenMax {

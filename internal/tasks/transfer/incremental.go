@@ -79,7 +79,7 @@ func (e *exporter) eachChanged(kind dump.Kind, visit func(*storage.ReadTx, *docs
 func (e *exporter) eachConflict(kind dump.Kind, visit func(*storage.ReadTx, []docstore.Version) error) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		for versions, err := range e.db.Store().InConflict(tx, after) {
+		for versions, err := range e.db.Store().DocumentsInConflict(tx, after) {
 			if err == nil {
 				err = visit(tx, versions)
 			}

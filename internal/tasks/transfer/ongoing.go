@@ -19,7 +19,7 @@ import (
 // parts lists the parts of the record that the user has selected for the transfer (the option
 // OperateOnDatabaseRecordType). It returns false if the property holds no ongoing tasks or is not
 // selected.
-func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
+func selectedOngoingKind(property string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
 		// Clients select queue ETL tasks with the part QueueEtl, which is not the name of their
 		// property. That part also selects queue sinks, for which older clients have no name.
@@ -43,7 +43,7 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 				list = append(list, taskdef.JSON(d, t))
 			}
 		}
-		if _, selected := selectedKind(kind.RecordProperty, parts); selected && list != nil {
+		if _, selected := selectedOngoingKind(kind.RecordProperty, parts); selected && list != nil {
 			text = append(append(text, `,"`+kind.RecordProperty+`":`...), state.MustMarshal(list)...)
 		}
 	}

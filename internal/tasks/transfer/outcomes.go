@@ -20,11 +20,11 @@ type outcomeCounter struct {
 	Outcomes
 	// replacedInOtherCollection counts the documents that replaced a document in another
 	// collection, and noCollection the documents without a collection.
-	moved, noCollection int64
+	replacedInOtherCollection, noCollection int64
 	// firstDuplicate and firstInOtherCollection give the ID and line of the first such document,
 	// for the warnings.
-	firstDuplicate string
-	firstMoved     string
+	firstDuplicate         string
+	firstInOtherCollection string
 }
 
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
@@ -39,8 +39,8 @@ func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	case cmd.Found == database.FoundSame:
 		o.UnchangedCount++
 	case cmd.Found == database.FoundElsewhere:
-		if o.moved++; o.moved == 1 {
-			o.firstMoved = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
+		if o.replacedInOtherCollection++; o.replacedInOtherCollection == 1 {
+			o.firstInOtherCollection = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
 		}
 		o.ReplacedCount++
 	case cmd.Found == database.FoundOther:
@@ -62,10 +62,10 @@ func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
 			"each is kept (repeats: %d, the first is %s): check the ID field",
 			o.DuplicateCount, o.firstDuplicate))
 	}
-	if o.moved > 0 {
+	if o.replacedInOtherCollection > 0 {
 		list = append(list, fmt.Sprintf("documents replace those of another collection that have the same ID "+
 			"(%d, the first is %s): an ID prefix keeps collections apart",
-			o.moved, o.firstMoved))
+			o.replacedInOtherCollection, o.firstInOtherCollection))
 	}
 	return list
 }

@@ -103,14 +103,14 @@ func (o *ImportOptions) parameters() []parameter {
 			return wantIfInvalid(err == nil, "json, mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy or ravendb")
 		}},
 		{name: "column", repeatable: true, set: func(value string) string {
-			header, name := cutLast(value)
+			header, name := cutAtLastEquals(value)
 			t, err := dump.ParseColumnType(name)
 			read.Columns = append(read.Columns, dump.ColumnOption{Header: header, Type: t})
 			return wantIfInvalid(err == nil && header != "",
 				"HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
 		}},
 		{name: "rename", repeatable: true, set: func(value string) string {
-			header, name := cutLast(value)
+			header, name := cutAtLastEquals(value)
 			read.Columns = append(read.Columns, dump.ColumnOption{Header: header, Name: name})
 			return wantIfInvalid(header != "" && name != "", "HEADER=NAME")
 		}},
@@ -119,7 +119,7 @@ func (o *ImportOptions) parameters() []parameter {
 
 // cutAtLastEquals splits a value of the form HEADER=X at the last equals sign, because the header
 // of a column may itself contain one. If there is no equals sign, before is empty.
-func cutLast(value string) (before, after string) {
+func cutAtLastEquals(value string) (before, after string) {
 	i := strings.LastIndexByte(value, '=')
 	return value[:max(i, 0)], value[i+1:]
 }

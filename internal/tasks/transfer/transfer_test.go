@@ -58,7 +58,7 @@ func put(t testing.TB, db *database.DB, id, text string) {
 
 // uncompressedDumpOptions returns options that export documents, attachments and revisions as an
 // uncompressed dump. These kinds of items need no cluster.
-func plainExportOptions(o dump.Options) transfer.ExportOptions {
+func uncompressedDumpOptions(o dump.Options) transfer.ExportOptions {
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsOf(dump.Documents, dump.Attachments, dump.RevisionDocuments), dump.Plain
 	return transfer.ExportOptions{Options: o, Form: dump.Dump, Now: time.Now()}
 }
@@ -114,7 +114,7 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 			}
 			return file.Write(p)
 		})
-		report, err := transfer.Export(t.Context(), db, nil, slowWriter, plainExportOptions(dump.DefaultOptions()), ignoreReport)
+		report, err := transfer.Export(t.Context(), db, nil, slowWriter, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,12 +140,12 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	}
 	errDiskFull := errors.New("no room")
 	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, errDiskFull }),
-		plainExportOptions(dump.DefaultOptions()), ignoreReport); !errors.Is(err, errDiskFull) {
+		uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport); !errors.Is(err, errDiskFull) {
 		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var file bytes.Buffer
-	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), plainExportOptions(dump.DefaultOptions()), ignoreReport)
+	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
@@ -174,7 +174,7 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 		}
 	}
 	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
-		_, err := transfer.Export(ctx, db, nil, writerFunc(interrupted), plainExportOptions(dump.DefaultOptions()), ignoreReport)
+		_, err := transfer.Export(ctx, db, nil, writerFunc(interrupted), uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 		return err
 	})
 	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {

@@ -156,7 +156,7 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, not
 	var skipped []string
 	for name, value := range record.Fields() {
 		known := slices.Contains(recordParts, name)
-		kind, isOngoing := selectedKind(name, imp.options.OperateOnDatabaseRecordType)
+		kind, isOngoing := selectedOngoingKind(name, imp.options.OperateOnDatabaseRecordType)
 		switch {
 		case value.IsNull() || name == "DatabaseName" || name == headerName:
 		case isOngoing:

@@ -230,7 +230,7 @@ func (fx *fixture) respondWith(list ...string) *fixture {
 	return fx
 }
 
-func ids(list ...string) []string { return list }
+func batchOf(list ...string) []string { return list }
 
 func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 	got, err := webhook.Sign(secrets{"s": secret}, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", `{"test": 2432232314}`, "s")
@@ -240,7 +240,7 @@ func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 }
 
 func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
-	fx := newFixture(ids("a"), ids("a!"), ids("b")).respondWith("503")
+	fx := newFixture(batchOf("a"), batchOf("a!"), batchOf("b")).respondWith("503")
 	fx.def.Webhook.PreviousSecretName = "old"
 	fx.wantEvents(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
 	id := func(i int) string { return fx.requests[i].Header.Get("Webhook-Id") }
@@ -265,7 +265,7 @@ func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
 func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check := func(events, reported string, responses ...string) {
 		t.Helper()
-		fx := newFixture(ids("a", "b")).respondWith(responses...)
+		fx := newFixture(batchOf("a", "b")).respondWith(responses...)
 		fx.def.Retries = 2
 		fx.wantEvents(t, events, reported)
 	}
@@ -308,14 +308,14 @@ func TestRun_FailsDocumentThatAlwaysCausesStatus500(t *testing.T) {
 		}
 		return fx
 	}
-	newPoisonedFixture(3, ids("x"), ids("a"), ids("x!"), ids("b")).wantEvents(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
-	newPoisonedFixture(3, ids("a", "x", "b")).wantEvents(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
-	if got := newPoisonedFixture(0, ids("x")).run(t); strings.Contains(got, "ack") {
+	newPoisonedFixture(3, batchOf("x"), batchOf("a"), batchOf("x!"), batchOf("b")).wantEvents(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
+	newPoisonedFixture(3, batchOf("a", "x", "b")).wantEvents(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
+	if got := newPoisonedFixture(0, batchOf("x")).run(t); strings.Contains(got, "ack") {
 		t.Errorf("events without Retries = %s, want no acknowledgement", got)
 	}
 	var many [][]string
 	for range 100 {
-		many = append(many, ids("x"))
+		many = append(many, batchOf("x"))
 	}
 	if got := newPoisonedFixture(3, many...).run(t); strings.Count(got, "ack") != 6 {
 		t.Errorf("events of an hour in which every request fails = %s, want 6 acknowledgements", got)
@@ -325,7 +325,7 @@ func TestRun_FailsDocumentThatAlwaysCausesStatus500(t *testing.T) {
 // Jitter shortens the pauses of 10 and then 20 seconds by a tenth. The request that is due after 63
 // seconds is not sent, because another node has taken over.
 func TestRun_BacksOffWithJitterUntilFenced(t *testing.T) {
-	fx := newFixture(ids("a")).respondWith("503", "503", "503", "503", "503")
+	fx := newFixture(batchOf("a")).respondWith("503", "503", "503", "503", "503")
 	fx.def.RetryAfter, fx.def.RetryAfterMax, fx.fencedAfter = 10*time.Second, 20*time.Second, time.Minute
 	fx.options.Jitter = func() float64 { return 0.5 }
 	fx.wantEvents(t, "a@0, a@9, a@27, a@45", "503")
@@ -334,7 +334,7 @@ func TestRun_BacksOffWithJitterUntilFenced(t *testing.T) {
 func TestRun_SendsNothingIfAddressOrSecretIsRefused(t *testing.T) {
 	wantNotSent := func(w state.Webhook, reported string) {
 		t.Helper()
-		fx := newFixture(ids("a"))
+		fx := newFixture(batchOf("a"))
 		w.URL = cmp.Or(w.URL, fx.def.Webhook.URL)
 		fx.def.Webhook, fx.def.Retries, fx.fencedAfter = &w, 1, 10*time.Second
 		fx.wantEvents(t, "", reported)

@@ -33,7 +33,7 @@ type Database struct {
 	// Versions holds the JSON of every version that was ever committed, as clients read it, by
 	// lowercase ID.
 	Versions map[string]map[string]bool
-	Live     map[string]Live
+	Live     map[string]LiveDocument
 	// Deleted maps each deleted ID to the page of its tombstone.
 	Deleted map[string]page.No
 	// LastWriteTx maps each live document to the transaction that last wrote it.
@@ -49,12 +49,12 @@ type Database struct {
 }
 
 // LiveDocument describes a document that exists in the final state.
-type Live struct {
+type LiveDocument struct {
 	JSON string
 	// SlotPage is the data page that holds the row, or the pointer to its overflow run. First and
 	// Last are the first and the last page that hold the row's bytes: either SlotPage, or the ends
 	// of the run.
-	Slot, First, Last page.No
+	SlotPage, First, Last page.No
 }
 
 // Shape configures the database that Build creates.
@@ -85,7 +85,7 @@ type Shape struct {
 func Build(t testing.TB, shape Shape) *Database {
 	t.Helper()
 	d := &Database{
-		Disk: memfs.New(), Versions: map[string]map[string]bool{}, Live: map[string]Live{},
+		Disk: memfs.New(), Versions: map[string]map[string]bool{}, Live: map[string]LiveDocument{},
 		Deleted: map[string]page.No{}, Synced: map[string]bool{}, LastWriteTx: map[string]uint64{},
 		random: rand.New(rand.NewPCG(shape.Seed, 1)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
@@ -277,7 +277,7 @@ func (d *Database) locate(t testing.TB) {
 	must(t, d.env.View(func(tx *storage.ReadTx) error {
 		for doc, err := range d.store.Newest(tx) {
 			must(t, err)
-			d.Live[lowerID(doc.ID)] = Live{JSON: string(doc.AppendJSON(nil))}
+			d.Live[lowerID(doc.ID)] = LiveDocument{JSON: string(doc.AppendJSON(nil))}
 		}
 		rows, _ := tx.Sections("documents")
 		for r, err := range rows.Rows() {
@@ -290,7 +290,7 @@ func (d *Database) locate(t testing.TB) {
 		}
 		for r, err := range tombstones.Rows() {
 			must(t, err)
-			d.Deleted[rowID(t, r.Data)] = r.ID.Page()
+			d.Deleted[rowDocumentID(t, r.Data)] = r.ID.Page()
 		}
 		return nil
 	}))
@@ -298,16 +298,16 @@ func (d *Database) locate(t testing.TB) {
 
 func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 	t.Helper()
-	id := rowID(t, r.Data)
+	id := rowDocumentID(t, r.Data)
 	live, ok := d.Live[id]
 	if !ok {
 		t.Fatalf("row of %q, which is not a live document", id)
 	}
-	live.Slot = r.ID.Page()
-	live.First, live.Last = live.Slot, live.Slot
-	p, err := tx.Page(live.Slot)
+	live.SlotPage = r.ID.Page()
+	live.First, live.Last = live.SlotPage, live.SlotPage
+	p, err := tx.Page(live.SlotPage)
 	must(t, err)
-	data, err := section.ReadDataPage(p, live.Slot)
+	data, err := section.ReadDataPage(p, live.SlotPage)
 	must(t, err)
 	if _, run, ok := data.Cell(r.ID.Slot()); ok && run != 0 {
 		p, err := tx.Page(run)

@@ -53,7 +53,7 @@ func ReadDump(t testing.TB, fs vfs.FS, name string) map[string]string {
 }
 
 // rowDocumentID returns the lowercase document ID in the row of a document or a tombstone.
-func rowID(t testing.TB, b []byte) string {
+func rowDocumentID(t testing.TB, b []byte) string {
 	t.Helper()
 	r, _, err := row.Decode(b)
 	must(t, err)

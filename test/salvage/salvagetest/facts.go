@@ -47,7 +47,7 @@ func CollectFacts(t testing.TB, db *database.DB) Facts {
 			must(t, err)
 			f.addDocument(t, db, tx, &d)
 		}
-		for versions, err := range db.Store().InConflict(tx, "") {
+		for versions, err := range db.Store().DocumentsInConflict(tx, "") {
 			must(t, err)
 			f.addVersions(versions)
 		}

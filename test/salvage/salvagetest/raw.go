@@ -17,13 +17,13 @@ import (
 // BuildRaw creates an environment that stores the given values where a table would store its rows
 // (see package section), but without any table or index. The values need not be valid rows, so
 // tests use it for rows that no store would write.
-func BuildRaw(t testing.TB, cells ...[]byte) *memfs.FS {
+func BuildRaw(t testing.TB, values ...[]byte) *memfs.FS {
 	t.Helper()
-	return BuildRawDeleted(t, 0, cells...)
+	return BuildRawDeleted(t, 0, values...)
 }
 
 // BuildRawDeleted is like BuildRaw, but then deletes the first n values, without tombstones.
-func BuildRawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
+func BuildRawDeleted(t testing.TB, n int, values ...[]byte) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storage.Options{
@@ -36,8 +36,8 @@ func BuildRawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 		if err != nil {
 			return err
 		}
-		for i, cell := range cells {
-			id, err := rows.Insert(cell)
+		for i, value := range values {
+			id, err := rows.Insert(value)
 			if err != nil {
 				return err
 			}

@@ -144,7 +144,7 @@ func writeOverlay(dir string, edits []edit) error {
 		return fmt.Errorf("find the source of Go: %w", err)
 	}
 	root := strings.TrimSpace(string(goRoot))
-	texts, replace := map[string]string{}, map[string]string{}
+	texts, editedPaths := map[string]string{}, map[string]string{}
 	for _, e := range edits {
 		name := filepath.Join(root, "src", filepath.FromSlash(e.file))
 		if texts[name] == "" {
@@ -154,7 +154,7 @@ func writeOverlay(dir string, edits []edit) error {
 			}
 			texts[name] = string(text)
 			// not .go, so that "./..." does not find a package here
-			replace[name] = filepath.Join(dir, strings.ReplaceAll(e.file, "/", "_")+".txt")
+			editedPaths[name] = filepath.Join(dir, strings.ReplaceAll(e.file, "/", "_")+".txt")
 		}
 		if n := strings.Count(texts[name], e.before); n != 1 {
 			return fmt.Errorf("%s of %s has %q %d times, want once: adapt the edits to this version of Go", e.file,
@@ -163,11 +163,11 @@ func writeOverlay(dir string, edits []edit) error {
 		texts[name] = strings.Replace(texts[name], e.before, e.after, 1)
 	}
 	for name, text := range texts {
-		if err := os.WriteFile(replace[name], []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(editedPaths[name], []byte(text), 0o644); err != nil {
 			return err
 		}
 	}
-	overlay, err := json.MarshalIndent(map[string]any{"Replace": replace}, "", "\t")
+	overlay, err := json.MarshalIndent(map[string]any{"Replace": editedPaths}, "", "\t")
 	if err != nil {
 		return err
 	}

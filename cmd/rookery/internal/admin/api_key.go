@@ -43,7 +43,7 @@ func newAPIKeyCommand() *cobra.Command {
 				Args: cobra.ExactArgs(2), RunE: revokeAPIKey,
 			}),
 		cli.Requires(access.Anyone, "POST /login", &cobra.Command{
-			Use: "token URL", Short: "Print a bearer token that is valid for 30 minutes", Args: cobra.ExactArgs(1), RunE: printToken,
+			Use: "token URL", Short: "Print a bearer token that is valid for 30 minutes", Args: cobra.ExactArgs(1), RunE: printBearerToken,
 			Example: `  export ROOKERY_API_KEY=$(cat shop.key) ROOKERY_CA=ca.pem
   echo "Authorization: Bearer $(rookery api-key token https://localhost:8080)" | curl -H @- --cacert ca.pem https://localhost:8080/databases`,
 		}),
@@ -206,7 +206,7 @@ func getAPIKeys(cmd *cobra.Command, server string) ([]apiKey, error) {
 	return resp.Results, err
 }
 
-func printToken(cmd *cobra.Command, args []string) error {
+func printBearerToken(cmd *cobra.Command, args []string) error {
 	transport, ok := cli.HTTPClient(cmd.Context()).Transport.(*client.KeyTransport)
 	if !ok {
 		return cli.Usagef("a token needs an API key: use --key-file, or set ROOKERY_API_KEY and leave out --cert")

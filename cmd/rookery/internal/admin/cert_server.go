@@ -59,7 +59,7 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
   rookery cert acme public db.example.com --http :80`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			settings.Names = args[1:]
-			return orderCertificate(cmd, settings, filepath.ToSlash(args[0]))
+			return orderCertificateIfDue(cmd, settings, filepath.ToSlash(args[0]))
 		},
 	}
 	flags := cmd.Flags()
@@ -80,7 +80,7 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 // orderCertificateIfDue implements "cert acme". It orders a certificate unless dir already has one
 // that is not due for renewal, and writes the current one to certificate.pem in dir. The directory
 // also holds the state of the ACME client between runs.
-func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
+func orderCertificateIfDue(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
 	// Catch signals so that the DNS hook is terminated too.
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -76,7 +76,7 @@ func newClusterCommand() *cobra.Command {
 				})),
 		newEventsCommand(),
 		newRecoverCommand(),
-		newTokenCommand(),
+		newJoinTokenCommand(),
 		newUpgradeCommand(),
 	)
 	cmd.AddCommand(newObserverCommands()...)

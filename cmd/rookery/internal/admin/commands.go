@@ -14,7 +14,7 @@ func Commands() []*cobra.Command {
 		newDefinitionsCommand(),
 		newSettingsCommand(),
 		newClusterCommand(),
-		newNodeGroupCommand(),
+		newNodeCommand(),
 	)
 }
 

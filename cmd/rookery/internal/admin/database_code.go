@@ -49,7 +49,7 @@ func (k codeKind) command(short, fileHelp string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, entries, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
+			return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, entries, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
 		})
 	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.noun()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
 	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.noun()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)

@@ -15,10 +15,10 @@ import (
 // configurations are almost the same. The argument feature is "expiration" or "refresh", and names
 // both the command and its route. frequencyProperty is the JSON property that holds the interval in
 // seconds.
-func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command {
+func newExpirationCommand(feature, short, frequencyProperty string) *cobra.Command {
 	var every cli.DurationFlag
 	var documentsMax uint32
-	cmd := cli.Configuration{Verb: name, Short: short, Path: "/" + name + "/config", Default: cli.Object{"Disabled": true}, Change: func(cmd *cobra.Command, c cli.Object) error {
+	cmd := cli.Configuration{Verb: feature, Short: short, Path: "/" + feature + "/config", Default: cli.Object{"Disabled": true}, Change: func(cmd *cobra.Command, c cli.Object) error {
 		if cmd.Flags().Changed("every") && (every == 0 || time.Duration(every)%time.Second != 0) {
 			return cli.Usagef("--every takes whole seconds, from 1s")
 		}
@@ -29,10 +29,10 @@ func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command 
 	}}.Command("The time is in the metadata of each document.")
 	cmd.Flags().Var(&every, "every", "time between two runs (default 1m)")
 	cmd.Flags().Uint32Var(&documentsMax, "max-documents", 0, "maximum `number` of documents per run; 0 for no limit")
-	cmd.Example = "  rookery database " + name +
-		" http://127.0.0.1:8080/Northwind --enable --every 5m\n  rookery database " + name +
+	cmd.Example = "  rookery database " + feature +
+		" http://127.0.0.1:8080/Northwind --enable --every 5m\n  rookery database " + feature +
 		" http://127.0.0.1:8080/Northwind"
-	return cli.WithEnableFlags(cmd, name)
+	return cli.WithEnableFlags(cmd, feature)
 }
 
 func newCompressionCommand() *cobra.Command {

@@ -88,7 +88,7 @@ func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
 			})
 		}
 	}
-	return cli.ShowAll(cmd, rows)
+	return cli.ShowList(cmd, rows)
 }
 
 func newReplicaRemoveCommand() *cobra.Command {

@@ -52,7 +52,7 @@ func newDatabaseStatsCommand() *cobra.Command {
 			}
 			indexes := len(stats.Indexes)
 			stale := len(slices.DeleteFunc(stats.Indexes, func(x struct{ IsStale bool }) bool { return !x.IsStale }))
-			return cli.ShowAll(cmd, []struct{ Property, Value any }{
+			return cli.ShowList(cmd, []struct{ Property, Value any }{
 				{"Documents", stats.CountOfDocuments},
 				{"Documents in conflict", stats.CountOfDocumentsConflicts},
 				{"Revisions", stats.CountOfRevisionDocuments},
@@ -95,7 +95,7 @@ func newCollectionsCommand() *cobra.Command {
 						sizeCell(cmd, c.RevisionsSize.SizeInBytes), sizeCell(cmd, c.TombstonesSize.SizeInBytes),
 					})
 				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No collections. Storing a document creates its collection."))
+				return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, rows, "No collections. Storing a document creates its collection."))
 			})))
 }
 

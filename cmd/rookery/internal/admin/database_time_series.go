@@ -146,7 +146,7 @@ func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
 			rows = append(rows, row{collection, p.Name, p.AggregationTime.String(), p.RetentionTime.String()})
 		}
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows,
+	return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, rows,
 		"No policies: all entries are kept. Create one with rookery database time-series set."))
 }
 

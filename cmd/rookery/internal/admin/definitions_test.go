@@ -9,7 +9,7 @@ import (
 
 // a.JSON is UTF-8 and b.json is UTF-16, each with a byte order mark. The other files must be
 // skipped: an editor's lock and backup files, a file in a hidden directory, and a README.
-func TestReadDefinitionFiles_HandlesEditorEncodingsAndBackupFiles(t *testing.T) {
+func TestReadDefinitionFiles_DecodesBOMsAndSkipsOtherFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {

@@ -47,7 +47,7 @@ func newIndexCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/indexes",
 			newIndexChangeCommand("delete", "Delete indexes", http.MethodDelete, "/indexes", "deleted")),
 	)
-	cmd.AddCommand(indexStateCommands()...)
+	cmd.AddCommand(indexStateAndReportCommands()...)
 	return cmd
 }
 

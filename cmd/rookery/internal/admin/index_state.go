@@ -13,7 +13,7 @@ import (
 
 // indexStateAndReportCommands returns the commands that change the state of indexes, and the
 // commands that report on an index or a definition.
-func indexStateCommands() []*cobra.Command {
+func indexStateAndReportCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/stop",
 			newIndexChangeCommand("pause", "Pause indexes on one node until the database reloads", http.MethodPost,
@@ -74,7 +74,7 @@ func listTerms(cmd *cobra.Command, db cli.Remote, args []string) error {
 	for i, term := range resp.Terms {
 		rows[i].Term = term
 	}
-	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No terms. 'rookery index show' prints the definition with its fields."))
+	return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows, "No terms. 'rookery index show' prints the definition with its fields."))
 }
 
 func listBatches(cmd *cobra.Command, db cli.Remote, args []string) error {

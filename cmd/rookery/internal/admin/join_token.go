@@ -25,9 +25,11 @@ type joinToken struct {
 	MaxUses, Uses                      int
 }
 
-func tokensURL(server string) string { return strings.TrimRight(server, "/") + "/admin/join-tokens" }
+func joinTokensURL(server string) string {
+	return strings.TrimRight(server, "/") + "/admin/join-tokens"
+}
 
-func newTokenCommand() *cobra.Command {
+func newJoinTokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "Create, list and revoke the join tokens of a secured cluster",
 		Example: `  rookery cluster token create https://localhost:8080 --uses 1 --valid-for 10m
@@ -35,15 +37,15 @@ func newTokenCommand() *cobra.Command {
   rookery cluster token revoke https://localhost:8080 "$ID"`,
 	}
 	cmd.AddCommand(
-		newCreateTokenCommand(),
+		newCreateJoinTokenCommand(),
 		cli.Requires(access.AdminCluster, "GET /admin/join-tokens",
 			&cobra.Command{
-				Use: "list URL", Short: "List the join tokens that have not expired", Args: cobra.ExactArgs(1), RunE: listTokens,
+				Use: "list URL", Short: "List the join tokens that have not expired", Args: cobra.ExactArgs(1), RunE: listJoinTokens,
 			}),
 		cli.Requires(access.AdminCluster, "DELETE /admin/join-tokens", &cobra.Command{
 			Use: "revoke URL ID", Short: "Revoke a join token; nodes that have used it stay", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				_, err := cli.Call(cmd.Context(), http.MethodDelete, tokensURL(args[0])+"?id="+url.QueryEscape(args[1]), "")
+				_, err := cli.Call(cmd.Context(), http.MethodDelete, joinTokensURL(args[0])+"?id="+url.QueryEscape(args[1]), "")
 				return err
 			},
 		}),
@@ -51,7 +53,7 @@ func newTokenCommand() *cobra.Command {
 	return cmd
 }
 
-func newCreateTokenCommand() *cobra.Command {
+func newCreateJoinTokenCommand() *cobra.Command {
 	var name string
 	var watcher bool
 	var uses int
@@ -68,7 +70,7 @@ func newCreateTokenCommand() *cobra.Command {
 				return err
 			}
 			var created joinToken
-			if err := cli.CallJSON(cmd.Context(), http.MethodPost, tokensURL(args[0]), string(body), &created); err != nil {
+			if err := cli.CallJSON(cmd.Context(), http.MethodPost, joinTokensURL(args[0]), string(body), &created); err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.ErrOrStderr(), "Run this on the new node's machine before %s:\n",
@@ -80,13 +82,13 @@ func newCreateTokenCommand() *cobra.Command {
 	cmd.Flags().StringVar(&name, "name", "", "name in the list of tokens")
 	cmd.Flags().BoolVar(&watcher, "watcher", false, "nodes that join with it do not vote")
 	cmd.Flags().IntVar(&uses, "uses", 0, "how many nodes can join with it (default: any number)")
-	cmd.Flags().DurationVar(&validFor, "valid-for", security.TokenLifetime, "how long it is valid")
+	cmd.Flags().DurationVar(&validFor, "valid-for", security.JoinTokenLifetime, "how long it is valid")
 	return cli.Requires(access.AdminCluster, "POST /admin/join-tokens", cmd)
 }
 
-func listTokens(cmd *cobra.Command, args []string) error {
+func listJoinTokens(cmd *cobra.Command, args []string) error {
 	var resp struct{ Results []joinToken }
-	if err := cli.CallJSON(cmd.Context(), http.MethodGet, tokensURL(args[0]), "", &resp); err != nil {
+	if err := cli.CallJSON(cmd.Context(), http.MethodGet, joinTokensURL(args[0]), "", &resp); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)

@@ -21,7 +21,7 @@ import (
 const drainPollInterval = 300 * time.Millisecond
 
 // newNodeCommand returns the command "node", which groups the subcommands for a single node.
-func newNodeGroupCommand() *cobra.Command {
+func newNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Show the load of a node; drain, resume and replace it",
@@ -50,7 +50,7 @@ func newNodeGroupCommand() *cobra.Command {
 		Long: "Let an empty node take the place of one that is down. The old node is removed. The next node that joins from its URL\n" +
 			"gets its tag and role, and its databases are filled from the other replicas.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
+			address := nodeActionURL(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
 			return changeMembership(cmd, http.MethodPost, address,
 				"removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
 		},
@@ -68,14 +68,14 @@ func newNodeGroupCommand() *cobra.Command {
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/drain", &cobra.Command{
 			Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return changeMembership(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")
+				return changeMembership(cmd, http.MethodDelete, nodeActionURL(args[0], "drain", args[1]), "resumed")
 			},
 		}),
 	)
 	return cmd
 }
 
-func nodeRoute(server, action, tag string) string {
+func nodeActionURL(server, action, tag string) string {
 	return strings.TrimRight(server, "/") + "/admin/cluster/" + action + "?nodeTag=" + url.QueryEscape(tag)
 }
 
@@ -83,7 +83,7 @@ func nodeRoute(server, action, tag string) string {
 // until the node is safe to stop. It prints each new reason for waiting, and each warning once. A
 // timeout of 0 means no limit.
 func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeout time.Duration) error {
-	route, out, start := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
+	route, out, start := nodeActionURL(server, "drain", tag), cmd.OutOrStdout(), time.Now()
 	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moveReplicas)
 	var lastReasons, printedWarnings []string
 	for {

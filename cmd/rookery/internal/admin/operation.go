@@ -158,5 +158,5 @@ func listRunningQueries(cmd *cobra.Command, target cli.Remote, _ []string) error
 			rows = append(rows, row{db.DatabaseName, q.QueryID, q.DurationInMs, q.IndexName, q.QueryInfo.Query})
 		}
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No running queries."))
+	return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, rows, "No running queries."))
 }

@@ -52,16 +52,16 @@ run "rookery salvage" on these files and import the result into a new database.`
 
 // printRecovery prints what a cluster recovery keeps and what it loses. The output calls an entry
 // of the Raft log a "decision". The argument applied is false for a dry run.
-func printRecovery(out io.Writer, plan cluster.Recovery, applied bool) {
-	lost := make([]string, len(plan.Lost))
-	for i, n := range plan.Lost {
+func printRecovery(out io.Writer, plan cluster.RecoveryPlan, applied bool) {
+	lost := make([]string, len(plan.LostNodes))
+	for i, n := range plan.LostNodes {
 		lost[i] = strings.TrimSpace(n.Tag + " " + n.URL)
 	}
 	fmt.Fprintf(out, "node %s, last decision: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
-	fmt.Fprintf(out, "decisions at the end of the log that may never have been confirmed: %d (they are kept)\n", plan.Unconfirmed)
+	fmt.Fprintf(out, "decisions at the end of the log that may never have been confirmed: %d (they are kept)\n", plan.UnconfirmedEntries)
 	fmt.Fprintf(out, "nodes that leave the cluster: %s\n", strings.Join(lost, ", "))
-	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(plan.Gone))
-	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(plan.Shared))
+	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(plan.LostDatabases))
+	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(plan.IncompleteDatabases))
 	fmt.Fprintf(out, "decisions after index %d are lost, if there were any\n", plan.Index)
 	if applied {
 		fmt.Fprintf(out, "node %s is now the only node of the cluster: start its server\n", plan.Node.Tag)

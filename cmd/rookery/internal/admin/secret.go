@@ -67,15 +67,17 @@ func newSecretCommand() *cobra.Command {
 	return cmd
 }
 
-func secretsURL(server string) string { return strings.TrimRight(server, "/") + "/admin/secret-store" }
+func secretStoreURL(server string) string {
+	return strings.TrimRight(server, "/") + "/admin/secret-store"
+}
 
 func secretURL(server, name string) string {
-	return secretsURL(server) + "?name=" + url.QueryEscape(name)
+	return secretStoreURL(server) + "?name=" + url.QueryEscape(name)
 }
 
 func listSecrets(cmd *cobra.Command, args []string) error {
 	var resp struct{ Results []json.RawMessage }
-	if err := cli.GetJSON(cmd.Context(), secretsURL(args[0]), &resp); err != nil {
+	if err := cli.GetJSON(cmd.Context(), secretStoreURL(args[0]), &resp); err != nil {
 		return err
 	}
 	rows := make([]any, len(resp.Results))

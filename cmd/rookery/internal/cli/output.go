@@ -11,7 +11,7 @@ import (
 )
 
 // ShowList is like [ShowFull], but takes a slice of any element type.
-func ShowAll[T any](cmd *cobra.Command, list []T) error {
+func ShowList[T any](cmd *cobra.Command, list []T) error {
 	rows := make([]any, len(list))
 	for i, r := range list {
 		rows[i] = r
@@ -37,7 +37,7 @@ func ShowObject(cmd *cobra.Command, object any) error {
 	if err != nil {
 		return err
 	}
-	return ShowAll(cmd, rows)
+	return ShowList(cmd, rows)
 }
 
 // property is a row of the table that ShowObject prints. Its field names are the column headings.

@@ -15,11 +15,11 @@ import (
 type Program func() *cobra.Command
 
 // NewProgram returns a program that has only the commands that the given functions return.
-func NewProgram(groups ...func() []*cobra.Command) Program {
+func NewProgram(constructors ...func() []*cobra.Command) Program {
 	return func() *cobra.Command {
 		root := &cobra.Command{Use: "rookery"}
-		for _, commands := range groups {
-			root.AddCommand(commands()...)
+		for _, newCommands := range constructors {
+			root.AddCommand(newCommands()...)
 		}
 		cli.Finish(root)
 		return root

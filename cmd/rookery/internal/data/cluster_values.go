@@ -166,7 +166,7 @@ func listIdentities(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	for _, name := range slices.Sorted(maps.Keys(latest)) {
 		rows = append(rows, row{name, latest[name]})
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No identities. Saving a document with an ID such as invoices| creates one."))
+	return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, rows, "No identities. Saving a document with an ID such as invoices| creates one."))
 }
 
 func setIdentity(cmd *cobra.Command, db cli.Remote, args []string) error {

@@ -19,7 +19,7 @@ type completer struct {
 	db          cli.Remote
 	collections []string
 	indexes     []string
-	fields      map[string][]string // field paths by lower-case "from" clause; if nil, no fields are fetched
+	fieldCache  map[string][]string // field paths by lower-case "from" clause; if nil, no fields are fetched
 }
 
 // keywords and functions are the RQL words that are offered as completions.
@@ -39,12 +39,12 @@ var (
 )
 
 // loadNames fetches the names of the collections and indexes of c.db.
-func (c *completer) load(ctx context.Context) error { return c.loadFrom(ctx, c.db) }
+func (c *completer) loadNames(ctx context.Context) error { return c.loadNamesFrom(ctx, c.db) }
 
 // loadNamesFrom fetches the names of the collections and indexes of db. It takes the database as a
 // parameter because the shell also lists these names when it is not interactive, and c.db is not
 // set then.
-func (c *completer) loadFrom(ctx context.Context, db cli.Remote) error {
+func (c *completer) loadNamesFrom(ctx context.Context, db cli.Remote) error {
 	collections, err := collectionNames(ctx, db)
 	if err != nil {
 		return err
@@ -116,17 +116,17 @@ func (c *completer) complete(ctx context.Context, text string) (word string, can
 // returns nil if they cannot be fetched, because an error message would only interrupt the user's
 // typing.
 func (c *completer) sourceFields(ctx context.Context, text string) []string {
-	from, fetchFields := "from index ", c.indexFields
+	clause, fetchFields := "from index ", c.indexFields
 	m := fromIndexPattern.FindStringSubmatch(text)
 	if m == nil {
-		from, fetchFields = "from ", c.collectionFields
+		clause, fetchFields = "from ", c.collectionFields
 		if m = fromCollectionPattern.FindStringSubmatch(text); m == nil {
 			return nil
 		}
 	}
 	name := m[1] + m[2] + m[3]
-	key := strings.ToLower(from + "'" + name + "'")
-	if cached, ok := c.fields[key]; ok || c.fields == nil {
+	key := strings.ToLower(clause + "'" + name + "'")
+	if cached, ok := c.fieldCache[key]; ok || c.fieldCache == nil {
 		return cached
 	}
 	paths := slices.DeleteFunc(fetchFields(ctx, name), func(path string) bool { return strings.ContainsFunc(path, cli.IsControl) })
@@ -134,8 +134,8 @@ func (c *completer) sourceFields(ctx context.Context, text string) []string {
 		return nil
 	}
 	slices.Sort(paths)
-	c.fields[key] = slices.Compact(paths)
-	return c.fields[key]
+	c.fieldCache[key] = slices.Compact(paths)
+	return c.fieldCache[key]
 }
 
 // collectionFields returns the field paths that occur in a sample of the collection's documents. It

@@ -123,10 +123,10 @@ func newDocumentListCommand() *cobra.Command {
 	var collection, prefix string
 	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			type line struct{ ID, Collection, LastModified, ChangeVector string }
+			type row struct{ ID, Collection, LastModified, ChangeVector string }
 			var resp struct {
 				Results []struct {
-					line
+					row
 					metadataEnvelope
 				}
 			}
@@ -138,11 +138,11 @@ func newDocumentListCommand() *cobra.Command {
 			if err := db.Get(cmd.Context(), path, params, &resp); err != nil {
 				return err
 			}
-			rows := make([]line, len(resp.Results))
+			rows := make([]row, len(resp.Results))
 			for i, r := range resp.Results {
-				rows[i] = cmp.Or(r.line, line{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
+				rows[i] = cmp.Or(r.row, row{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
 			}
-			return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
+			return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
 		})
 	cmd.Flags().StringVar(&collection, "collection", "", "only the documents of this collection")
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only IDs with this prefix, ordered by ID")

@@ -31,7 +31,7 @@ func newAttachmentCommand() *cobra.Command {
 					if err != nil {
 						return err
 					}
-					return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments,
+					return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, meta.Attachments,
 						"No attachments. Add one with rookery document attachment put."))
 				}))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/attachments",

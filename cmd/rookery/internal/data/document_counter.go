@@ -33,7 +33,7 @@ func newCounterCommand() *cobra.Command {
 					if err != nil {
 						return err
 					}
-					return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, counters, "No counters. Create one with rookery document counter increment."))
+					return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, counters, "No counters. Create one with rookery document counter increment."))
 				}))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters", increment),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters",

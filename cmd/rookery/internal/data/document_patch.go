@@ -21,7 +21,7 @@ func withParamFlag(cmd *cobra.Command) *cobra.Command {
 
 // parseParamFlag returns the values of --param by name. They have the same syntax as the parameters
 // of "rookery query".
-func parseParameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
+func parseParamFlag(cmd *cobra.Command) (map[string]json.RawMessage, error) {
 	texts, _ := cmd.Flags().GetStringArray("param")
 	qr := queryRunner{params: map[string]json.RawMessage{}}
 	for _, text := range texts {
@@ -41,7 +41,7 @@ type patchResult struct {
 
 // printScriptOutput prints to standard error the lines that the script wrote with its function
 // output.
-func (p *patchResult) printOutput(cmd *cobra.Command) {
+func (p *patchResult) printScriptOutput(cmd *cobra.Command) {
 	for _, line := range p.Debug.Info {
 		cli.Notef(cmd, "output: %s", line)
 	}
@@ -51,7 +51,7 @@ func newDocumentPatchCommand() *cobra.Command {
 	var dryRun bool
 	cmd := cli.DatabaseCommand("patch URL/DATABASE ID SCRIPT", "Change a document with a script", cli.NonEmptyArgs(3, 3),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			values, err := parseParameters(cmd)
+			values, err := parseParamFlag(cmd)
 			if err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func newDocumentPatchCommand() *cobra.Command {
 			params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
 			err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
 				cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &resp)
-			switch resp.printOutput(cmd); {
+			switch resp.printScriptOutput(cmd); {
 			case err != nil:
 				return err
 			case resp.Status == "DocumentDoesNotExist":
@@ -91,10 +91,10 @@ type byQueryFlags struct {
 // newCommand returns a command that takes URL/DATABASE QUERY, and binds its flags to flags. The
 // command calls run with the query and its parameters, as the JSON object that the API expects.
 func (flags *byQueryFlags) newCommand(
-	use, short, dryRunHelp string, run func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
+	name, short, dryRunHelp string, run func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
 ) *cobra.Command {
-	cmd := cli.DatabaseCommand(use+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		values, err := parseParameters(cmd)
+	cmd := cli.DatabaseCommand(name+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		values, err := parseParamFlag(cmd)
 		if err != nil {
 			return err
 		}
@@ -118,9 +118,9 @@ read QUERY from a file, or "-" for standard input.`)
 //
 // confirmAndRun sets o.Path and o.Params itself. o.Name is the verb in the question, such as
 // "patch", and pastVerb is the verb in the final message, such as "patched".
-func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), pastVerb string) error {
+func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, countMatches func() (int64, error), pastVerb string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
-		n, err := count()
+		n, err := countMatches()
 		if err != nil {
 			return err
 		}
@@ -156,7 +156,7 @@ func newPatchByQueryCommand() *cobra.Command {
 					return preview.TotalResults, err
 				}
 				if !flags.dryRun {
-					return flags.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
+					return flags.confirmAndRun(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
 						runPreview, "patched")
 				}
 				if _, err := runPreview(); err != nil {
@@ -165,7 +165,7 @@ func newPatchByQueryCommand() *cobra.Command {
 				if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", preview.TotalResults); preview.Patched == nil {
 					return nil
 				}
-				preview.Patched.printOutput(cmd)
+				preview.Patched.printScriptOutput(cmd)
 				return cli.PrintJSON(cmd, preview.Patched.ModifiedDocument)
 			}))
 }
@@ -188,6 +188,6 @@ func newDeleteByQueryCommand() *cobra.Command {
 					n, err := count()
 					return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
 				}
-				return flags.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
+				return flags.confirmAndRun(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
 			}))
 }

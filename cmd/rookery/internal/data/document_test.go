@@ -9,7 +9,7 @@ import (
 // The first document would change if the command decoded and re-encoded it: Z precedes A, the value
 // of Z does not fit a float64, and 1.50 has a trailing zero. Its file begins with a byte order
 // mark. The later steps check --new, a syntax error, --dry-run, an attachment and --limit.
-func TestDocument_IsStoredAsWritten(t *testing.T) {
+func TestDocumentCommands_PreserveContentAndHonorFlags(t *testing.T) {
 	t.Parallel()
 	expect := program.ExpectAt(t, clitest.StartSample(t))
 	expect(0, `"owls/1" saved`, "document put", "owls|", clitest.TempFile(t, "\uFEFF"+`{"Z":9007199254740993,"A":1.50}`), "--collection", "Owls")

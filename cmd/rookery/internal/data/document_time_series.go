@@ -51,7 +51,7 @@ func listTimeSeries(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err := db.Get(cmd.Context(), "/timeseries/stats", cli.Params("docId", args[0]), &resp); err != nil {
 		return err
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, resp.TimeSeries, "No time series. Create one with rookery document time-series append."))
+	return cli.ShowList(cmd, cli.NoteIfEmpty(cmd, resp.TimeSeries, "No time series. Create one with rookery document time-series append."))
 }
 
 // getTimeSeriesEntries returns the first page of the entries in r, and the total number of entries
@@ -77,7 +77,7 @@ func newTimeSeriesGetCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return cli.ShowAll(cmd, cli.ApplyLimit(cmd, entries, "No entries in this range."))
+				return cli.ShowList(cmd, cli.ApplyLimit(cmd, entries, "No entries in this range."))
 			}))))
 }
 
@@ -99,16 +99,16 @@ func newTimeSeriesAppendCommand() *cobra.Command {
 			if timestamp.IsZero() {
 				timestamp.Time = time.Now()
 			}
-			entry, property := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
+			entry, operation := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
 			if tag != "" {
 				entry["Tag"] = tag
 			}
 			if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
-				property = "Increments"
+				operation = "Increments"
 			}
 			return cli.PrintIfOK(cmd,
 				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
-					cli.Object{"Name": args[1], property: []cli.Object{entry}}, nil),
+					cli.Object{"Name": args[1], operation: []cli.Object{entry}}, nil),
 				"Entry saved.")
 		})
 	cmd.Flags().Var(&timestamp, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")

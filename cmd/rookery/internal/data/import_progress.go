@@ -15,7 +15,7 @@ import (
 const (
 	// importEndTimeout is how long the command waits for the server to finish its last transaction
 	// after an interruption.
-	importOutcomeTimeout = 5 * time.Second
+	importEndTimeout = 5 * time.Second
 	// importFailedPollsMax is the number of consecutive polls that find the server unreachable,
 	// while the upload makes no progress, after which the server is considered lost.
 	importFailedPollsMax = 4
@@ -37,14 +37,14 @@ type importWatcher struct {
 //
 // The server counts as reachable if it responds to a poll, even with an error, or if more of upload
 // has been read since the previous poll.
-func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, onServerLost func(error)) *importWatcher {
+func watchImport(ctx context.Context, db cli.Remote, id string, upload *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	w := &importWatcher{db: db, idParams: url.Values{"id": {id}}, stop: func() { cancel(); wg.Wait() }}
 	wg.Go(func() {
-		for failedPolls, sent := 0, int64(0); sleep(ctx, cli.OperationPollMax); sent = file.bytesRead.Load() {
+		for failedPolls, prevBytesRead := 0, int64(0); sleep(ctx, cli.OperationPollMax); prevBytesRead = upload.bytesRead.Load() {
 			_, err := w.poll(ctx)
-			if _, responded := errors.AsType[*cli.RemoteError](err); err == nil || responded || file.bytesRead.Load() != sent {
+			if _, responded := errors.AsType[*cli.RemoteError](err); err == nil || responded || upload.bytesRead.Load() != prevBytesRead {
 				failedPolls = 0
 			} else if failedPolls++; failedPolls == importFailedPollsMax {
 				onServerLost(err)
@@ -77,7 +77,7 @@ func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 // latest report. Call it after w.stop. If final is false, the end of the import was not observed,
 // and the server may have written more than the report shows.
 func (w *importWatcher) cancelAndWait(ctx context.Context) (lastReport *importReport, final bool) {
-	ctx, cancel := context.WithTimeout(ctx, importOutcomeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, importEndTimeout)
 	defer cancel()
 	// Ignore the error: if the server is down, the import has ended too.
 	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.idParams)

@@ -76,11 +76,11 @@ func printCounts(w io.Writer, r *importReport, writtenLabel string) {
 	for _, kind := range slices.Sorted(maps.Keys(r.Items)) {
 		c := r.Items[kind]
 		fmt.Fprintf(w, "%-20s %10d %s %10d skipped %10d failed\n", kind, c.WrittenCount, writtenLabel, c.SkippedCount, c.ErroredCount)
-		existingCount := r.ReplacedCount + r.UnchangedCount + r.DuplicateCount
-		if kind != "Documents" || existingCount == 0 {
+		notNewCount := r.ReplacedCount + r.UnchangedCount + r.DuplicateCount
+		if kind != "Documents" || notNewCount == 0 {
 			continue
 		}
-		for i, count := range []int64{c.WrittenCount - existingCount, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
+		for i, count := range []int64{c.WrittenCount - notNewCount, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
 			if count > 0 || i == 0 {
 				fmt.Fprintf(w, "%31d %s\n", count,
 					[...]string{

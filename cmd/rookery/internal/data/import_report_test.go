@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestAppendFlagHints_NamesEachFlagOnce(t *testing.T) {
+func TestAppendFlagHints_AppendsOnlyTheMatchingFlag(t *testing.T) {
 	for message, flags := range map[string]string{
 		"set the null marker":         "--null",
 		"rename the columns":          "--rename HEADER=NAME",

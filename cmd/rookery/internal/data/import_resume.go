@@ -59,26 +59,26 @@ func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []im
 // for each file. A file name that begins with "-" gets the prefix "./", so that it is not taken for
 // a flag.
 func (r *importRun) resumeCommand(file importFile, remaining []importFile) string {
-	common := []string{os.Args[0], "import", r.address}
+	commandPrefix := []string{os.Args[0], "import", r.address}
 	r.cmd.Flags().Visit(func(f *pflag.Flag) {
 		list, repeated := f.Value.(pflag.SliceValue)
 		switch {
 		case f.Name == "resume" || f.Name == "source":
 		case repeated:
 			for _, value := range list.GetSlice() {
-				common = append(common, "--"+f.Name, value)
+				commandPrefix = append(commandPrefix, "--"+f.Name, value)
 			}
 		case f.Value.Type() != "bool":
-			common = append(common, "--"+f.Name, f.Value.String())
+			commandPrefix = append(commandPrefix, "--"+f.Name, f.Value.String())
 		case f.Value.String() == "true":
-			common = append(common, "--"+f.Name)
+			commandPrefix = append(commandPrefix, "--"+f.Name)
 		}
 	})
 	// The flag --source takes a single file. If any file needs it, each file gets its own command.
 	files := slices.Concat([]importFile{file}, remaining)
 	separateCommands := slices.ContainsFunc(files, importFile.needsSource)
 	var lines []string
-	words := slices.Clone(common)
+	words := slices.Clone(commandPrefix)
 	for i, f := range files {
 		if f.resume != "" {
 			words = append(words, "--resume="+f.resume)
@@ -90,7 +90,7 @@ func (r *importRun) resumeCommand(file importFile, remaining []importFile) strin
 			f.name = "./" + f.name
 		}
 		if words = append(words, f.name); separateCommands || i == len(files)-1 {
-			lines, words = append(lines, shellJoin(words...)), slices.Clone(common)
+			lines, words = append(lines, shellJoin(words...)), slices.Clone(commandPrefix)
 		}
 	}
 	return strings.Join(lines, " &&\n  ")

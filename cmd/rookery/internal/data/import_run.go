@@ -179,7 +179,7 @@ func isMissingDatabase(err error) bool {
 	return ok && remoteErr.IsException("DatabaseDoesNotExist")
 }
 
-func (r *importRun) createDatabaseCommand() string {
+func (r *importRun) commandLineToCreateDatabase() string {
 	return shellJoin("rookery", "database", "create", r.address)
 }
 
@@ -220,7 +220,7 @@ func (r *importRun) dryRunLocally(ctx context.Context, content io.Reader, params
 	if o.Options, err = dump.ParseOptions(r.options); err != nil {
 		return nil, err
 	}
-	warning := fmt.Sprintf("database %q does not exist yet: create it with %s", r.db.Name, r.createDatabaseCommand())
+	warning := fmt.Sprintf("database %q does not exist yet: create it with %s", r.db.Name, r.commandLineToCreateDatabase())
 	if o.TransformScript != "" {
 		return nil, errors.New("--transform needs a database, and " + warning)
 	}

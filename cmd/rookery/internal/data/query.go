@@ -192,7 +192,7 @@ func withTimings(text string) string {
 	return q.String()
 }
 
-func (n *queryNotes) writeTo(w io.Writer) {
+func (n *queryNotes) printNotes(w io.Writer) {
 	cli.PrintWarnings(w, n.Warnings)
 	for _, hint := range n.Hints {
 		fmt.Fprintln(w, "hint:", cli.OneLine(hint.Message))
@@ -212,7 +212,7 @@ func (qr *queryRunner) printSummary(resp *queryResponse) {
 	if resp.Timings != nil {
 		resp.Timings.writeTo(qr.stderr, "all", 0)
 	}
-	resp.writeTo(qr.stderr)
+	resp.printNotes(qr.stderr)
 }
 
 // post sends a query with its parameters, and calls read with the body of a successful response.
@@ -252,7 +252,7 @@ func (qr *queryRunner) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			line.Stats.writeTo(qr.stderr)
+			line.Stats.printNotes(qr.stderr)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {

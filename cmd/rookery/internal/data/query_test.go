@@ -85,10 +85,10 @@ from Nobody reads this;
 	}
 }
 
-func TestIsComplete_WaitsForOpenBracketsAndQuotes(t *testing.T) {
+func TestIsReadyToRun_WaitsForOpenBracketsAndQuotes(t *testing.T) {
 	check := func(text string, want bool) {
 		t.Helper()
-		if got := isComplete(text); got != want {
+		if got := isReadyToRun(text); got != want {
 			t.Errorf("isReadyToRun(%q) = %t, want %t", text, got, want)
 		}
 	}
@@ -107,7 +107,7 @@ func TestIsComplete_WaitsForOpenBracketsAndQuotes(t *testing.T) {
 
 // The completer starts with its names and fields already cached, so it needs no server.
 func TestComplete_SuggestsNamesFieldsAndKeywords(t *testing.T) {
-	c := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
+	c := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fieldCache: map[string][]string{
 		"from 'orders'": {"Freight", "ShipTo", "ShipTo.City"}, "from index 'orders/bycity'": {"City"},
 	}}
 	wantCandidates := func(text string, want ...string) {

@@ -59,7 +59,7 @@ func newRevisionCommand() *cobra.Command {
 const revisionHelp = `REVISION is a change vector, or a number from "rookery revision list": 1 is the newest. Numbers shift with every write.`
 
 // isDeletion reports whether m belongs to a revision that records the deletion of its document.
-func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRevision") }
+func (m *metadata) isDeletion() bool { return strings.Contains(m.Flags, "DeleteRevision") }
 
 func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	var resp struct{ Results []metadataEnvelope }
@@ -69,9 +69,9 @@ func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	}
 	rows := make([]struct{ Number, LastModified, Deleted, ChangeVector any }, len(resp.Results))
 	for i, r := range resp.Results {
-		rows[i].Number, rows[i].LastModified, rows[i].Deleted, rows[i].ChangeVector = i+1, r.Metadata.LastModified, r.Metadata.isDelete(), r.Metadata.ChangeVector
+		rows[i].Number, rows[i].LastModified, rows[i].Deleted, rows[i].ChangeVector = i+1, r.Metadata.LastModified, r.Metadata.isDeletion(), r.Metadata.ChangeVector
 	}
-	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows,
+	return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows,
 		"No revisions. Check the ID, or turn revisions on with rookery revision configure --enable."))
 }
 
@@ -84,7 +84,7 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	for i, r := range resp.Results {
 		rows[i].ID, rows[i].Collection, rows[i].DeletedAt = r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified
 	}
-	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
+	return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
 }
 
 // getRevision returns a revision of a document, and its metadata. The argument revision is a change
@@ -116,7 +116,7 @@ func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err != nil {
 		return err
 	}
-	if meta.isDelete() {
+	if meta.isDeletion() {
 		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], meta.ID)
 	}
 	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil,

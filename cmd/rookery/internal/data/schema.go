@@ -69,7 +69,7 @@ type collectionSchema struct {
 	}
 }
 
-func readSchema(ctx context.Context, db cli.Remote, collection string, sample int) (s collectionSchema, err error) {
+func fetchSchema(ctx context.Context, db cli.Remote, collection string, sample int) (s collectionSchema, err error) {
 	err = db.Get(ctx, "/collections/schema", url.Values{"name": {collection}, "sample": {strconv.Itoa(sample)}}, &s)
 	return s, err
 }
@@ -95,11 +95,11 @@ func showSchemas(ctx context.Context, out, stderr io.Writer, db cli.Remote, coll
 		fmt.Fprintln(stderr, "The database has no documents. Add some with 'rookery import'.")
 	}
 	for i, name := range names {
-		s, err := readSchema(ctx, db, name, flags.sample)
+		s, err := fetchSchema(ctx, db, name, flags.sample)
 		switch {
 		case err != nil:
 		case s.Documents == 0 && collection != "":
-			err = noCollectionError(collection, collections)
+			err = emptyCollectionError(collection, collections)
 		case flags.json:
 			err = s.printJSON(out)
 		default:
@@ -115,7 +115,7 @@ func showSchemas(ctx context.Context, out, stderr io.Writer, db cli.Remote, coll
 	return nil
 }
 
-func noCollectionError(name string, collections []string) error {
+func emptyCollectionError(name string, collections []string) error {
 	if suggestion := spelling.Suggest(name, collections...); suggestion != "" {
 		return fmt.Errorf("the collection %q has no documents: did you mean %q?", name, suggestion)
 	}
@@ -131,13 +131,13 @@ func (s *collectionSchema) printJSON(out io.Writer) error {
 }
 
 func (s *collectionSchema) print(out io.Writer) error {
-	size := fmt.Sprintf("%d documents", s.Documents)
+	documentCount := fmt.Sprintf("%d documents", s.Documents)
 	if s.Documents == 1 {
-		size = "1 document"
+		documentCount = "1 document"
 	} else if int64(s.Sampled) < s.Documents {
-		size += fmt.Sprintf(", %d sampled", s.Sampled)
+		documentCount += fmt.Sprintf(", %d sampled", s.Sampled)
 	}
-	fmt.Fprintf(out, "%s: %s\n", cli.OneLine(s.Collection), size)
+	fmt.Fprintf(out, "%s: %s\n", cli.OneLine(s.Collection), documentCount)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "FIELD\tTYPE\tPRESENT\tEXAMPLES")
 	for _, f := range s.Fields {

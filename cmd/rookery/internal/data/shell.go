@@ -61,14 +61,14 @@ var errQuit = errors.New("quit")
 
 // runInteractive reads and runs input from a terminal until the user quits.
 func (s *shell) runInteractive(ctx context.Context) error {
-	s.completer = completer{db: s.db, fields: map[string][]string{}}
-	if err := s.completer.load(ctx); err != nil {
+	s.completer = completer{db: s.db, fieldCache: map[string][]string{}}
+	if err := s.completer.loadNames(ctx); err != nil {
 		return err
 	}
 	editor := readline.NewShell()
 	editor.Prompt.Primary(func() string { return s.db.Name + "> " })
 	editor.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
-	editor.AcceptMultiline = func(text []rune) bool { return isComplete(string(text)) }
+	editor.AcceptMultiline = func(text []rune) bool { return isReadyToRun(string(text)) }
 	editor.Completer = func(text []rune, cursor int) readline.Completions {
 		word, candidates := s.completer.complete(ctx, string(text[:cursor]))
 		// NoSort preserves the order of the candidates, in which fields come before keywords. Do
@@ -134,8 +134,8 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		line := strings.TrimRight(lines.Text(), " \t\r")
 		text.WriteString(line)
 		text.WriteByte('\n')
-		isCommand := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
-		if !isCommand && !strings.HasSuffix(line, ";") {
+		isDotCommand := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
+		if !isDotCommand && !strings.HasSuffix(line, ";") {
 			continue
 		}
 		if err := s.run(ctx, text.String()); err != nil {
@@ -160,7 +160,7 @@ func (s *shell) run(ctx context.Context, text string) error {
 	}
 	if command, ok := strings.CutPrefix(text, "."); ok {
 		name, rest, _ := strings.Cut(command, " ")
-		return s.runCommand(ctx, strings.ToLower(name), strings.TrimSpace(rest))
+		return s.runDotCommand(ctx, strings.ToLower(name), strings.TrimSpace(rest))
 	}
 	return s.runQuery(ctx, text)
 }
@@ -177,28 +177,28 @@ const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, c
 .quit           exit (or press Ctrl-D)
 `
 
-func (s *shell) runCommand(ctx context.Context, name, rest string) error {
+func (s *shell) runDotCommand(ctx context.Context, name, argument string) error {
 	switch name {
 	case "help":
 		fmt.Fprint(s.stderr, shellHelp)
 	case "output":
-		return s.setOutput(rest)
+		return s.setOutput(argument)
 	case "param":
-		return s.setParam(rest)
+		return s.setParam(argument)
 	case "params":
 		for name, value := range s.params {
 			fmt.Fprintf(s.stderr, "$%s = %s\n", name, value)
 		}
 	case "explain":
-		if rest == "" {
+		if argument == "" {
 			return errors.New(".explain needs a query: .explain from Orders where Total > 10")
 		}
-		return s.explain(ctx, rest)
+		return s.explain(ctx, argument)
 	case "timings":
 		s.flags.timings = !s.flags.timings
 		fmt.Fprintf(s.stderr, "timings: %t\n", s.flags.timings)
 	case "collections", "indexes":
-		if err := s.completer.loadFrom(ctx, s.db); err != nil {
+		if err := s.completer.loadNamesFrom(ctx, s.db); err != nil {
 			return err
 		}
 		list := s.completer.collections
@@ -209,7 +209,7 @@ func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 			fmt.Fprintln(s.out, name)
 		}
 	case "schema":
-		return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(rest, `'";`), schemaFlags{sample: schema.SampleDefault})
+		return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(argument, `'";`), schemaFlags{sample: schema.SampleDefault})
 	case "quit", "exit":
 		return errQuit
 	default:
@@ -221,7 +221,7 @@ func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 // isReadyToRun reports whether text is a whole input: no bracket or quote is open outside of
 // comments, and text does not end with a backslash. If it is not, the editor continues on the next
 // line.
-func isComplete(text string) bool {
+func isReadyToRun(text string) bool {
 	if strings.HasSuffix(text, "\\") {
 		return false
 	}

@@ -88,7 +88,7 @@ func runClusterDemo(cmd *cobra.Command, address string, n int, once bool) error 
 	if err == nil && !once {
 		err = d.runConsole(ctx, cmd.InOrStdin())
 	}
-	return errors.Join(err, d.stop())
+	return errors.Join(err, d.killAll())
 }
 
 // start starts n nodes one after the other, and joins them into a cluster. In a secured cluster,
@@ -103,7 +103,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	for i := range n {
 		tag := string(rune('A' + i))
 		cfg, _, err := config.Parse(slices.Concat([]string{
-			launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag),
+			launch.ServerURLSetting(freeAddress(addressWithPortOffset(base, i))), "--DataDir=" + filepath.Join(dir, tag),
 		},
 			shortTimeouts, joinSettings),
 			nil, os.ReadFile)
@@ -123,7 +123,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 		switch seedServer := d.nodes[0].running.Server; {
 		case i == 0 && cfg.Secured():
 			var token string
-			_, token, err = seedServer.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
+			_, token, err = seedServer.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.JoinTokenLifetime)
 			joinSettings = []string{"--Cluster.Join=" + node.url, launch.TokenSetting + token}
 		case cfg.Secured():
 			err = waitUntilJoined(ctx, node.running)
@@ -148,7 +148,7 @@ func waitUntilJoined(ctx context.Context, n *launch.Node) error {
 		}
 		select {
 		case <-changed:
-		case err := <-n.Failed():
+		case err := <-n.JoinFailed():
 			return err
 		case <-ctx.Done():
 			return fmt.Errorf("%s has not joined: %w", n.URL, ctx.Err())
@@ -178,7 +178,7 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 		return err
 	}
 	if n > sessionsReplicas {
-		if err := createSessions(ctx, seedURL); err != nil {
+		if err := createSessionsDatabase(ctx, seedURL); err != nil {
 			return err
 		}
 	}
@@ -202,7 +202,7 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 }
 
 // addressWithPortOffset returns base with its port increased by i. Port 0 stays unchanged.
-func nextAddress(base *url.URL, i int) string {
+func addressWithPortOffset(base *url.URL, i int) string {
 	port, err := net.LookupPort("tcp", base.Port())
 	if err != nil || port == 0 {
 		return base.String()
@@ -234,7 +234,7 @@ func (d *clusterDemo) startNode(node *demoNode) error {
 }
 
 // killAll kills all running nodes, the last one first.
-func (d *clusterDemo) stop() (err error) {
+func (d *clusterDemo) killAll() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, node := range d.nodes {

@@ -64,13 +64,13 @@ func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 	defer wg.Wait()
 	defer cancel()
 	lines := readLines(ctx, in)
-	reportTimer, healing := time.NewTimer(reportDelay/2), false
+	reportTimer, awaitingRecovery := time.NewTimer(reportDelay/2), false
 	for {
 		select {
 		case <-reportTimer.C:
-			if recovered := d.printStatus(ctx); healing && recovered {
+			if recovered := d.printStatus(ctx); awaitingRecovery && recovered {
 				fmt.Fprintln(d.out, "the cluster has recovered: all replicas are up to date")
-			} else if healing {
+			} else if awaitingRecovery {
 				reportTimer.Reset(reportDelay)
 			}
 		case line, ok := <-lines:
@@ -93,7 +93,7 @@ func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 					continue
 				}
 				reportTimer.Reset(reportDelay)
-				healing = words[0] == "heal"
+				awaitingRecovery = words[0] == "heal"
 			}
 		case <-ctx.Done():
 			return nil
@@ -124,9 +124,9 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	defer d.mu.Unlock()
 	switch {
 	case command == "cut":
-		return d.partition(names)
+		return d.partitionLocked(names)
 	case command == "heal" && len(names) == 0:
-		return d.heal(ctx)
+		return d.healLocked(ctx)
 	case command == "resume" && len(names) == 0:
 		return d.resume(d.nodes...)
 	case !slices.Contains([]string{"kill", "pause", "resume", "slow-disk", "full-disk"}, command):
@@ -141,7 +141,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	case node.running == nil:
 		return fmt.Errorf("node %s is not running: heal starts it again", node.tag)
 	case command == "kill":
-		return d.kill(node)
+		return d.killLocked(node)
 	case command == "resume":
 		return d.resume(node)
 	case command == "full-disk":
@@ -181,7 +181,7 @@ func (d *clusterDemo) findNodeLocked(name string) (*demoNode, error) {
 // partitionLocked implements the console command "cut", which partitions the network. The words
 // name one or two nodes; a side without a name means all other nodes. A ">" before, between or
 // after the names limits the partition to one direction. The caller must hold d.mu.
-func (d *clusterDemo) partition(words []string) error {
+func (d *clusterDemo) partitionLocked(words []string) error {
 	usageErr := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
 	arrow := slices.Index(words, ">")
 	from, to := words[:min(1, len(words))], words[min(1, len(words)):]
@@ -191,17 +191,17 @@ func (d *clusterDemo) partition(words []string) error {
 	if len(from) > 1 || len(to) > 1 || len(from)+len(to) == 0 {
 		return usageErr
 	}
-	sides, names := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
-	for i, named := range [][]string{from, to} {
-		if len(named) == 1 {
-			node, err := d.findNodeLocked(named[0])
+	sides, descriptions := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
+	for i, sideWords := range [][]string{from, to} {
+		if len(sideWords) == 1 {
+			node, err := d.findNodeLocked(sideWords[0])
 			if err != nil {
 				return err
 			}
-			sides[i], names[i] = []*demoNode{node}, "node "+node.tag
+			sides[i], descriptions[i] = []*demoNode{node}, "node "+node.tag
 		}
 	}
-	if names[0] == names[1] {
+	if descriptions[0] == descriptions[1] {
 		return usageErr
 	}
 	for _, a := range sides[0] {
@@ -215,16 +215,16 @@ func (d *clusterDemo) partition(words []string) error {
 	}
 	switch {
 	case arrow >= 0:
-		fmt.Fprintf(d.out, "messages from %s to %s are lost\n", names[0], names[1])
+		fmt.Fprintf(d.out, "messages from %s to %s are lost\n", descriptions[0], descriptions[1])
 	case len(to) == 0:
-		fmt.Fprintf(d.out, "%s is cut off from all others\n", names[0])
+		fmt.Fprintf(d.out, "%s is cut off from all others\n", descriptions[0])
 	default:
 		fmt.Fprintf(d.out, "the link between %s and %s is cut\n", sides[0][0].tag, sides[1][0].tag)
 	}
 	return nil
 }
 
-func (d *clusterDemo) kill(node *demoNode) error {
+func (d *clusterDemo) killLocked(node *demoNode) error {
 	running := node.running
 	node.running = nil
 	node.faults.clearAll() // Clear the faults first, because closing a node waits for its disk.
@@ -279,7 +279,7 @@ func changeFillerDocuments(ctx context.Context, node *demoNode, command string, 
 
 // healLocked implements the console command "heal". It restores the network, clears all faults,
 // restarts the killed nodes, and deletes the filler documents. The caller must hold d.mu.
-func (d *clusterDemo) heal(ctx context.Context) error {
+func (d *clusterDemo) healLocked(ctx context.Context) error {
 	d.network.Heal()
 	for _, node := range d.nodes {
 		if node.faults.clearAll(); node.running == nil {

@@ -153,8 +153,8 @@ func (l pausableListener) Accept() (net.Conn, error) { return l.faults.wrapConn(
 // pausableConn blocks reads and writes while its node is paused. No data is lost.
 type pausableConn struct {
 	net.Conn
-	faults *faultInjector
-	once   sync.Once
+	faults    *faultInjector
+	closeOnce sync.Once
 	// closed is closed by Close, which releases the reads and writes that wait for a pause to end.
 	closed chan struct{}
 }
@@ -173,7 +173,7 @@ func (c *pausableConn) Write(b []byte) (int, error) {
 }
 
 func (c *pausableConn) Close() error {
-	c.once.Do(func() { close(c.closed) })
+	c.closeOnce.Do(func() { close(c.closed) })
 	return c.Conn.Close()
 }
 

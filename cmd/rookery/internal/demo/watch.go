@@ -32,7 +32,7 @@ const (
 // createSessionsDatabase creates sessionsDatabase on nodes A and B. It turns on the automatic
 // replacement of lost replicas (dynamic node distribution), and gives the expiration task one
 // document to delete per second.
-func createSessions(ctx context.Context, base string) error {
+func createSessionsDatabase(ctx context.Context, base string) error {
 	puts := make([]string, sessionsDocuments)
 	for i := range puts {
 		expires := time.Now().Add(time.Duration(i+1) * time.Second).UTC().Format(time.RFC3339)
@@ -40,7 +40,7 @@ func createSessions(ctx context.Context, base string) error {
 			i+1, expires)
 	}
 	dbPath := "/databases/" + sessionsDatabase
-	for _, r := range [][3]string{
+	for _, methodPathBody := range [][3]string{
 		{
 			http.MethodPut, "/admin/databases?name=" + sessionsDatabase,
 			fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, sessionsDatabase),
@@ -49,7 +49,7 @@ func createSessions(ctx context.Context, base string) error {
 		{http.MethodPost, dbPath + "/bulk_docs", `{"Commands":[` + strings.Join(puts, ",") + `]}`},
 		{http.MethodPost, dbPath + "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`},
 	} {
-		if _, err := cli.Call(ctx, r[0], base+r[1], r[2]); err != nil {
+		if _, err := cli.Call(ctx, methodPathBody[0], base+methodPathBody[1], methodPathBody[2]); err != nil {
 			return fmt.Errorf("create the database %s: %w", sessionsDatabase, err)
 		}
 	}

@@ -68,7 +68,7 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 			return "console script", nil
 		case err := <-n.ServeErrors():
 			return "", fmt.Errorf("serve %s: %w", n.URL, err)
-		case err := <-n.Failed():
+		case err := <-n.JoinFailed():
 			return "", err
 		case <-poll:
 			if !cli.ProcessExists(s.parentPID) {

@@ -66,14 +66,14 @@ func check(out io.Writer, fsys vfs.FS, dir string) error {
 	if err != nil {
 		return err
 	}
-	count, err := visitEnvironments(fsys, dirs, func(env *storage.Env, name string) (int, error) {
-		return checkEnvironment(out, fsys, env, name)
+	problemCount, err := visitEnvironments(fsys, dirs, func(env *storage.Env, envDir string) (int, error) {
+		return checkEnvironment(out, fsys, env, envDir)
 	})
 	if err != nil {
 		return err
 	}
-	if count > 0 {
-		return &cli.ProblemsError{Count: count}
+	if problemCount > 0 {
+		return &cli.ProblemsError{Count: problemCount}
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 					t.Fatalf("check of the undamaged %s: %v\n%s", dir, err, &out)
 				}
 			}
-			index := strings.TrimPrefix(indexDir, dataDir)
+			indexPath := strings.TrimPrefix(indexDir, dataDir)
 			wantProblem := func(environment, tree, key string, value []byte, want string) {
 				t.Helper()
 				dir := filepath.ToSlash(t.TempDir())
@@ -113,14 +113,14 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 					t.Errorf("damage in %s: got %v, want a problem with %q\n%s", tree, err, want, &out)
 				}
 			}
-			wantProblem(index, "inverted/terms", "", nil, "is not found by")
-			wantProblem(index, "inverted/ids", "", nil, "is not among those of its document")
-			wantProblem(index, "reduce-documents", "", nil, "of other documents")
-			wantProblem(index, "reduce-keys", "", nil, "its key does not lead to it")
-			wantProblem(index, "referrers", "", nil, `the reference from "orders/0" to "users/1" is missing`)
-			wantProblem(index, "links", "", nil, "3 entries for 2 references")
-			wantProblem(index, "index", "progress", []byte{0xff}, "progress")
-			wantProblem(index, "index", "definition", []byte("s{"), "read the definition")
+			wantProblem(indexPath, "inverted/terms", "", nil, "is not found by")
+			wantProblem(indexPath, "inverted/ids", "", nil, "is not among those of its document")
+			wantProblem(indexPath, "reduce-documents", "", nil, "of other documents")
+			wantProblem(indexPath, "reduce-keys", "", nil, "its key does not lead to it")
+			wantProblem(indexPath, "referrers", "", nil, `the reference from "orders/0" to "users/1" is missing`)
+			wantProblem(indexPath, "links", "", nil, "3 entries for 2 references")
+			wantProblem(indexPath, "index", "progress", []byte{0xff}, "progress")
+			wantProblem(indexPath, "index", "definition", []byte("s{"), "read the definition")
 			wantProblem("/System", "raft.log", "", []byte{1}, "entry")
 			wantProblem("/System", "value-counts", "", []byte{9, 9}, "values of the cluster")
 		})

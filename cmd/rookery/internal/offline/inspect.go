@@ -39,8 +39,8 @@ func newInspectCommand() *cobra.Command {
 
 // inspect calls dump for each environment at or below dir.
 func inspect(out io.Writer, fsys vfs.FS, dir string, dump func(*storage.Env, io.Writer) error) error {
-	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
-		fmt.Fprintf(out, "environment %s\n", name)
+	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, envDir string) (int, error) {
+		fmt.Fprintf(out, "environment %s\n", envDir)
 		return 0, dump(env, out)
 	})
 	return err
@@ -64,14 +64,14 @@ journals. Stop the server first. For a running server, use "rookery database sto
 
 // inspectStorage prints the storage report of each environment at or below dir.
 func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error {
-	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
+	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, envDir string) (int, error) {
 		report, err := env.Report(details, nil)
 		if err != nil {
 			return 0, err
 		}
-		fmt.Fprintf(out, "environment %s: transaction %d, %d bytes\n", name, report.Tx, report.TotalBytes())
+		fmt.Fprintf(out, "environment %s: transaction %d, %d bytes\n", envDir, report.Tx, report.TotalBytes())
 		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-		printReport(table, report, details)
+		printStorageReport(table, report, details)
 		return 0, table.Flush()
 	})
 	return err
@@ -82,7 +82,7 @@ func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error 
 //
 // The lines above "= data file" add up to the size of that file. Used pages that are not in the
 // file yet (r.BeyondBytes) are therefore subtracted.
-func printReport(out io.Writer, r storage.Report, details bool) {
+func printStorageReport(out io.Writer, r storage.Report, details bool) {
 	header := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
 	if details {
 		header += "full\t"

@@ -66,8 +66,8 @@ func newKeyPrintCommand() *cobra.Command {
 		long: `Print the encryption key of a database as base64. Anyone with this key can read the database files, so you must confirm
 with --yes-show. To pass the key to salvage:
   rookery key print Shop --yes-show --DataDir=DIR | rookery salvage --key-file - DIR OUT`,
-		flags:    map[string]bool{"--yes-show": false},
-		argCount: 1,
+		flagTakesValue: map[string]bool{"--yes-show": false},
+		argCount:       1,
 		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 			if !invocation.has("--yes-show") {
 				return cli.Usagef("this prints the key in plain text: add --yes-show to confirm")
@@ -90,8 +90,8 @@ func newKeyStoreCommand() *cobra.Command {
 		long: `Store an encryption key from standard input (32 bytes, or 44 characters of base64) for a new encrypted database, or for a
 database whose key file is lost. An existing key is only replaced with --replace. Data that was encrypted with the replaced
 key can no longer be read.`,
-		flags:    map[string]bool{"--replace": false},
-		argCount: 1,
+		flagTakesValue: map[string]bool{"--replace": false},
+		argCount:       1,
 		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 			var key [cli.KeyBytes]byte
 			defer clear(key[:])
@@ -118,7 +118,7 @@ If a program or the environment provides the master key, rotate it in three step
   rookery key rotate --to FILE   database keys now accept the current master key and the one in FILE
   update the master key in your program or environment
   rookery key rotate --finish    database keys now accept only the new master key`,
-		flags: map[string]bool{"--to": true, "--finish": false},
+		flagTakesValue: map[string]bool{"--to": true, "--finish": false},
 		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 			return rotateMasterKey(cmd, k, invocation)
 		},
@@ -165,9 +165,9 @@ type keyringCommandSpec struct {
 	use, short, long string
 	// flagTakesValue has an entry for each of the command's own flags, which is true if that flag
 	// takes a value. All other flags are settings.
-	flags    map[string]bool
-	argCount int // the required number of positional arguments
-	run      func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
+	flagTakesValue map[string]bool
+	argCount       int // the required number of positional arguments
+	run            func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
 }
 
 // keyringInvocation is the parsed command line of a keyring command.
@@ -189,7 +189,7 @@ func newKeyringCommand(spec keyringCommandSpec) *cobra.Command {
 		Use: spec.use, Short: spec.short, Long: spec.long + "\n" + keySettingsHelp,
 		DisableFlagParsing: true, // Settings are not flags: package config parses them.
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if containsHelp(args) {
+			if containsHelpFlag(args) {
 				return cmd.Help()
 			}
 			invocation, err := parseKeyringInvocation(spec, args)
@@ -209,7 +209,7 @@ func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvo
 	var settings []string
 	for i := 0; i < len(args); i++ {
 		name, value, hasValue := strings.Cut(args[i], "=")
-		takesValue, isOwnFlag := spec.flags[name]
+		takesValue, isOwnFlag := spec.flagTakesValue[name]
 		switch {
 		case isOwnFlag && takesValue && !hasValue:
 			if i++; i == len(args) {
@@ -266,7 +266,7 @@ func readKey(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
 	return keyring.ReadKey(key, text, source)
 }
 
-func containsHelp(args []string) bool {
+func containsHelpFlag(args []string) bool {
 	for _, arg := range args {
 		if arg == "-h" || arg == "--help" {
 			return true

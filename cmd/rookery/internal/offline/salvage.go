@@ -50,13 +50,13 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 		Example: `  rookery salvage ./data/Databases/northwind ./saved`,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
+			dir, outDir := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
 			encryption, err := readSalvageKey(flags.keyFile, cmd.InOrStdin())
 			if err != nil {
 				return wrapSalvageFailure(err)
 			}
 			s := salvager{w: cmd.ErrOrStderr(), fs: vfs.OS(), flags: flags, encryption: encryption}
-			return s.salvageAll(dir, out)
+			return s.salvageAll(dir, outDir)
 		},
 	}
 	cmd.Flags().BoolVar(&flags.force, "force", false, "write to OUT even if it is not empty, replacing files of an earlier run")
@@ -131,18 +131,18 @@ type salvager struct {
 
 // salvageAll salvages the environment in dir, or all databases if dir is a server's data directory.
 // A database that cannot be salvaged does not stop the others.
-func (s *salvager) salvageAll(dir, out string) error {
+func (s *salvager) salvageAll(dir, outDir string) error {
 	subdirs, err := findDatabaseDirs(s.fs, dir)
 	if err != nil {
 		return wrapSalvageFailure(err)
 	}
-	damaged, failed := false, 0
+	damaged, failedCount := false, 0
 	for _, subdir := range subdirs {
-		report, err := s.salvageOne(path.Join(dir, subdir), path.Join(out, subdir))
+		report, err := s.salvageOne(path.Join(dir, subdir), path.Join(outDir, subdir))
 		if keyErr, ok := errors.AsType[*salvage.KeyError](err); ok && keyErr.Plain && subdir != "" {
 			plain := *s
 			plain.encryption = nil // This database is not encrypted; the key is meant for the others.
-			report, err = plain.salvageOne(path.Join(dir, subdir), path.Join(out, subdir))
+			report, err = plain.salvageOne(path.Join(dir, subdir), path.Join(outDir, subdir))
 		}
 		switch {
 		case err == nil:
@@ -150,13 +150,13 @@ func (s *salvager) salvageAll(dir, out string) error {
 		case subdir == "":
 			return wrapSalvageFailure(err)
 		default:
-			failed++
+			failedCount++
 			fmt.Fprintf(s.w, "%s\n  not salvaged: %v\n", path.Join(dir, subdir), errors.Unwrap(err))
 		}
 	}
 	switch {
-	case failed > 0:
-		return wrapSalvageFailure(&partialSalvageError{failed: failed, total: len(subdirs)})
+	case failedCount > 0:
+		return wrapSalvageFailure(&partialSalvageError{failed: failedCount, total: len(subdirs)})
 	case damaged:
 		return &salvageError{err: errDamaged, code: cli.ExitFailure}
 	}
@@ -173,10 +173,10 @@ func (e *partialSalvageError) Error() string {
 
 // salvageOne salvages the environment in dir into outDir, and prints a summary. It wraps an error
 // once to add dir; salvageAll unwraps the error where it prints the directory itself.
-func (s *salvager) salvageOne(dir, out string) (*salvage.Report, error) {
+func (s *salvager) salvageOne(dir, outDir string) (*salvage.Report, error) {
 	progress := cli.NewProgress(s.w, "salvage "+path.Base(dir), time.Now)
 	report, err := salvage.Run(salvage.Options{
-		FS: s.fs, Dir: dir, Out: out, Now: time.Now, Force: s.flags.force, IgnoreJournals: s.flags.ignoreJournals,
+		FS: s.fs, Dir: dir, Out: outDir, Now: time.Now, Force: s.flags.force, IgnoreJournals: s.flags.ignoreJournals,
 		Encryption: s.encryption, Progress: progress.Update,
 	})
 	progress.End()

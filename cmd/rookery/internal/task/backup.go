@@ -48,9 +48,9 @@ func newBackupCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backups/verify",
 			newScheduleActionCommand("verify", "Read all files of a schedule, and compare them with their hashes", runVerify)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newBackupToggleCommand("enable", "Enable a schedule", false)),
+			newScheduleToggleCommand("enable", "Enable a schedule", false)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newBackupToggleCommand("disable", "Disable a schedule", true)),
+			newScheduleToggleCommand("disable", "Disable a schedule", true)),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
 			newScheduleActionCommand("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db cli.Remote, id string) error {
 				if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
@@ -82,7 +82,7 @@ func newScheduleActionCommand(verb, short string, action func(cmd *cobra.Command
 
 // newScheduleToggleCommand returns "backup enable" or "backup disable". Its confirmation appends
 // "d" to verb.
-func newBackupToggleCommand(verb, short string, disable bool) *cobra.Command {
+func newScheduleToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newScheduleActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}
 		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil); err != nil {
@@ -114,7 +114,7 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	if result.Drill == nil {
 		return nil
 	}
-	return result.Drill.report(out)
+	return result.Drill.printOrFail(out)
 }
 
 // drillResult is the result of a restore drill, which restores a backup into a temporary directory
@@ -126,7 +126,7 @@ type drillResult struct {
 
 // printOrFail prints the summary of a drill that passed, and returns an error for a drill that
 // failed.
-func (d *drillResult) report(out io.Writer) error {
+func (d *drillResult) printOrFail(out io.Writer) error {
 	if !d.Ok {
 		return fmt.Errorf("the restore drill failed: %s", cli.OneLine(d.Error))
 	}
@@ -141,7 +141,7 @@ func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
 	}).Run(cmd, &drill); err != nil {
 		return err
 	}
-	return drill.report(cmd.OutOrStdout())
+	return drill.printOrFail(cmd.OutOrStdout())
 }
 
 func runVerify(cmd *cobra.Command, db cli.Remote, id string) error {

@@ -26,7 +26,7 @@ func (f *backupFlags) register(cmd *cobra.Command) {
 
 // backupDefinition returns the request body for a backup to the targets at locations. In the API,
 // the type of a logical backup is "Backup".
-func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
+func (f *backupFlags) backupDefinition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
 	body, err := f.targetFlags.definition(cmd, db.BaseURL, locations)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func newBackupCreateCommand() *cobra.Command {
 	var flags backupFlags
 	cmd := cli.DatabaseCommand("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			body, err := flags.definition(cmd, db, args)
+			body, err := flags.backupDefinition(cmd, db, args)
 			if err != nil {
 				return err
 			}
@@ -55,15 +55,15 @@ func newBackupCreateCommand() *cobra.Command {
 // scheduleFlags holds the flags that define a schedule, for one database or for all.
 type scheduleFlags struct {
 	backupFlags
-	full, incremental, timeZone string
-	noContinuous, replace       bool
-	keep, keepLog, objectLock   cli.DurationFlag
+	fullCron, incrementalCron, timeZone string
+	noContinuous, replace               bool
+	keep, keepLog, objectLock           cli.DurationFlag
 }
 
 func newBackupScheduleCommand() *cobra.Command {
 	var f scheduleFlags
 	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule",
-		cobra.MinimumNArgs(3), f.runSchedule)
+		cobra.MinimumNArgs(3), f.createOrReplaceSchedule)
 	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
 	f.register(cmd)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/periodic-backup", cmd)
@@ -71,8 +71,8 @@ func newBackupScheduleCommand() *cobra.Command {
 
 func (f *scheduleFlags) register(cmd *cobra.Command) {
 	f.backupFlags.register(cmd)
-	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")
-	cmd.Flags().StringVar(&f.incremental, "incremental", "", "cron expression for incremental backups")
+	cmd.Flags().StringVar(&f.fullCron, "full", "0 2 * * *", "cron expression for full backups")
+	cmd.Flags().StringVar(&f.incrementalCron, "incremental", "", "cron expression for incremental backups")
 	cmd.Flags().StringVar(&f.timeZone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
 	cmd.Flags().BoolVar(&f.noContinuous, "no-continuous", false, "do not ship the log between snapshots")
 	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name, with all its options")
@@ -88,12 +88,12 @@ func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote
 	if f.keepLog > 0 && f.keep == 0 {
 		return nil, cli.Usagef("--keep-log needs --keep")
 	}
-	body, err := f.definition(cmd, remote, locations)
+	body, err := f.backupDefinition(cmd, remote, locations)
 	if err != nil {
 		return nil, err
 	}
 	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = name, !f.logical && !f.noContinuous, f.timeZone, f.objectLock
-	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
+	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.fullCron, f.incrementalCron
 	if f.keep > 0 {
 		body["RetentionPolicy"] = map[string]cli.DurationFlag{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
 	}
@@ -104,7 +104,7 @@ func scheduleExistsError(name string) error {
 	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
 }
 
-func (f *scheduleFlags) runSchedule(cmd *cobra.Command, db cli.Remote, args []string) error {
+func (f *scheduleFlags) createOrReplaceSchedule(cmd *cobra.Command, db cli.Remote, args []string) error {
 	body, err := f.scheduleDefinition(cmd, db, args[0], args[1:])
 	if err != nil {
 		return err

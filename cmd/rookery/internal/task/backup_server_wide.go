@@ -32,7 +32,7 @@ func newServerWideCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			exists, err := hasServerWideBackup(cmd, server, args[0])
+			exists, err := hasServerWideSchedule(cmd, server, args[0])
 			if err != nil {
 				return err
 			}
@@ -79,7 +79,7 @@ func listServerWide(cmd *cobra.Command, server cli.Remote, _ []string) error {
 	}, cli.FullTable)
 }
 
-func hasServerWideBackup(cmd *cobra.Command, server cli.Remote, name string) (bool, error) {
+func hasServerWideSchedule(cmd *cobra.Command, server cli.Remote, name string) (bool, error) {
 	var resp struct{ Results []json.RawMessage }
 	err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup", "name", name), &resp)
 	return len(resp.Results) > 0, err
@@ -90,7 +90,7 @@ func hasServerWideBackup(cmd *cobra.Command, server cli.Remote, name string) (bo
 // also selects the new state, or "delete". The confirmation appends "d" to verb.
 func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {
 	return cli.ServerCommand(verb+" URL NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, server cli.Remote, args []string) error {
-		if exists, err := hasServerWideBackup(cmd, server, args[0]); err != nil {
+		if exists, err := hasServerWideSchedule(cmd, server, args[0]); err != nil {
 			return err
 		} else if !exists {
 			return fmt.Errorf("there is no server-wide schedule %q: 'rookery backup server-wide list' shows them", args[0])

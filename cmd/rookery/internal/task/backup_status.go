@@ -94,7 +94,7 @@ func (b *backupStatus) rows() (rows []any) {
 }
 
 func newBackupStatusCommand() *cobra.Command {
-	var check bool
+	var failOnWarning bool
 	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE",
 		"Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
@@ -112,12 +112,12 @@ func newBackupStatusCommand() *cobra.Command {
 			for _, w := range status.Warnings {
 				cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(w.Text)})
 			}
-			if check && len(status.Warnings) > 0 {
+			if failOnWarning && len(status.Warnings) > 0 {
 				return errors.New("the backups need attention")
 			}
 			return nil
 		}))
-	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning")
+	cmd.Flags().BoolVar(&failOnWarning, "check", false, "exit with status 1 if there is a warning")
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/backups", cmd)
 }
 
@@ -179,17 +179,17 @@ func newBackupPointsCommand() *cobra.Command {
 		Use: "points URL TARGET", Short: "List the restore points in a target", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// taskListRoute serves only to parse the URL, which may or may not name a database.
-			node, _, err := taskListRoute(args[0])
+			remote, _, err := taskListRoute(args[0])
 			if err != nil {
 				return err
 			}
-			body, err := flags.source(cmd, node.BaseURL, args[1])
+			body, err := flags.source(cmd, remote.BaseURL, args[1])
 			if err != nil {
 				return err
 			}
 			var text json.RawMessage
 			var points restorePoints
-			if err := node.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
+			if err := remote.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
 				return err
 			}
 			if err := json.Unmarshal(text, &points); err != nil {

@@ -34,11 +34,11 @@ func (f *targetFlags) register(cmd *cobra.Command) {
 
 // destination parses a target location, and adds the credentials from the flags and the
 // environment. serverURL is the server that will access the target.
-func (f *targetFlags) destination(address, location string) (objstore.Destination, error) {
+func (f *targetFlags) destination(serverURL, location string) (objstore.Destination, error) {
 	dest, err := objstore.ParseURL(location)
 	switch {
 	case err != nil:
-	case dest.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
+	case dest.Local != nil && cli.IsLoopbackURL(serverURL) && !strings.HasPrefix(location, "/"):
 		// The server runs on this machine, but has a different working directory, so make a
 		// relative path absolute.
 		dest.Local.FolderPath, err = filepath.Abs(dest.Local.FolderPath)
@@ -59,12 +59,12 @@ func (f *targetFlags) destination(address, location string) (objstore.Destinatio
 			err = cli.Usagef("no credentials for Azure: set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN")
 		}
 	case dest.SFTP != nil:
-		err = f.addSFTP(dest.SFTP)
+		err = f.addSFTPCredentials(dest.SFTP)
 	}
 	return dest, err
 }
 
-func (f *targetFlags) addSFTP(s *objstore.SFTPSettings) error {
+func (f *targetFlags) addSFTPCredentials(s *objstore.SFTPSettings) error {
 	s.HostKeyFingerprint = f.hostKey
 	password := os.Getenv("ROOKERY_SFTP_PASSWORD")
 	switch {
@@ -88,10 +88,10 @@ func targetSettings(dest objstore.Destination) any {
 
 // definition returns the properties of a backup definition that specify its targets and its
 // encryption key.
-func (f *targetFlags) definition(cmd *cobra.Command, address string, locations []string) (map[string]any, error) {
+func (f *targetFlags) definition(cmd *cobra.Command, serverURL string, locations []string) (map[string]any, error) {
 	body := map[string]any{}
 	for _, location := range locations {
-		dest, err := f.destination(address, location)
+		dest, err := f.destination(serverURL, location)
 		if err != nil {
 			return nil, err
 		}
@@ -101,12 +101,12 @@ func (f *targetFlags) definition(cmd *cobra.Command, address string, locations [
 		}
 		body[property] = targetSettings(dest)
 	}
-	return body, f.addKey(cmd, body)
+	return body, f.addEncryptionKey(cmd, body)
 }
 
 // source returns the properties of a restore request that specify which backups to read.
-func (f *targetFlags) source(cmd *cobra.Command, address, location string) (map[string]any, error) {
-	dest, err := f.destination(address, location)
+func (f *targetFlags) source(cmd *cobra.Command, serverURL, location string) (map[string]any, error) {
+	dest, err := f.destination(serverURL, location)
 	if err != nil {
 		return nil, err
 	}
@@ -116,10 +116,10 @@ func (f *targetFlags) source(cmd *cobra.Command, address, location string) (map[
 	} else {
 		body["Settings"] = targetSettings(dest)
 	}
-	return body, f.addKey(cmd, body)
+	return body, f.addEncryptionKey(cmd, body)
 }
 
-func (f *targetFlags) addKey(cmd *cobra.Command, body map[string]any) error {
+func (f *targetFlags) addEncryptionKey(cmd *cobra.Command, body map[string]any) error {
 	if f.backupKey == "" {
 		return nil
 	}

@@ -22,14 +22,14 @@ const (
 	// connectionPasswordVariable and connectionAPIKeyVariable are the environment variables that
 	// supply a secret if no flag names a file for it.
 	connectionPasswordVariable = "ROOKERY_CONNECTION_PASSWORD"
-	connectionKeyVariable      = "ROOKERY_CONNECTION_API_KEY"
+	connectionAPIKeyVariable   = "ROOKERY_CONNECTION_API_KEY"
 )
 
 // connectionFlags holds the flags of "connection-string put".
 type connectionFlags struct {
-	user, passwordFile, apiKeyFile, certificate, authority string
-	options                                                []string
-	targets                                                targetFlags
+	user, passwordFile, apiKeyFile, certFile, caFile string
+	options                                          []string
+	targets                                          targetFlags
 
 	password, apiKey string // read from files or environment variables
 }
@@ -94,7 +94,7 @@ func newConnectionStringPutCommand() *cobra.Command {
 		})
 	cmd.Long = "Create or replace a connection string, without connecting. Tasks that use it start again with it.\n\n" +
 		"Other users can read the arguments of a process, so give secrets in a file, on standard input, or in " +
-		connectionPasswordVariable + " or " + connectionKeyVariable + ".\n" +
+		connectionPasswordVariable + " or " + connectionAPIKeyVariable + ".\n" +
 		"*** in place of a secret keeps the stored one, unless the server or the account has changed.\n" + targetHelp
 	flags := cmd.Flags()
 	for _, system := range connectionSystems() {
@@ -104,8 +104,8 @@ func newConnectionStringPutCommand() *cobra.Command {
 	flags.StringVar(&f.passwordFile, "password-file", "", "`file` with the password; - reads standard input")
 	flags.StringArrayVar(&f.options, "option", nil, "`KEY=VALUE` for a SQL database or Kafka; may be repeated")
 	flags.StringVar(&f.apiKeyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
-	flags.StringVar(&f.certificate, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
-	flags.StringVar(&f.authority, "target-ca", "", "PEM `file` with the certificate authority of the target")
+	flags.StringVar(&f.certFile, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
+	flags.StringVar(&f.caFile, "target-ca", "", "PEM `file` with the certificate authority of the target")
 	flags.StringVar(&f.targets.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
 	flags.StringVar(&f.targets.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/connection-strings", cmd)
@@ -130,7 +130,7 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	if f.password, err = readSecretOrEnv(cmd, f.passwordFile, connectionPasswordVariable); err != nil {
 		return c, err
 	}
-	if f.apiKey, err = readSecretOrEnv(cmd, f.apiKeyFile, connectionKeyVariable); err != nil {
+	if f.apiKey, err = readSecretOrEnv(cmd, f.apiKeyFile, connectionAPIKeyVariable); err != nil {
 		return c, err
 	}
 	return system.build(f, cmd, db, cmd.Flag(system.flag).Value.String())
@@ -221,7 +221,7 @@ func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list stri
 		}
 		c.Database, c.URLs = remote.Name, append(c.URLs, remote.Server().BaseURL)
 	}
-	for field, file := range map[*string]string{&c.Certificate: f.certificate, &c.Authority: f.authority} {
+	for field, file := range map[*string]string{&c.Certificate: f.certFile, &c.Authority: f.caFile} {
 		if file == "" {
 			continue
 		}

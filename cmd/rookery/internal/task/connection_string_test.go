@@ -11,7 +11,7 @@ import (
 // subcommand and its arguments. A subcommand of two words, such as "task list", names another
 // command group than "connection-string". Every password contains "hunter", which must never be
 // printed.
-func TestConnectionString_PutsAndTests(t *testing.T) {
+func TestConnectionString_CommandsManageLifecycleAndHidePasswords(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)
 	wantOutput := func(stdin, want, verb string, args ...string) string {

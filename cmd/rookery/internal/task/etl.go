@@ -128,7 +128,7 @@ func (t *transformStatus) row() any {
 }
 
 // getETLStatus decodes the server's report on the named task into result.
-func getETLStats(ctx context.Context, db cli.Remote, name string, result any) error {
+func getETLStatus(ctx context.Context, db cli.Remote, name string, result any) error {
 	var resp struct{ Results []json.RawMessage }
 	if err := db.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &resp); err != nil {
 		return err
@@ -140,7 +140,7 @@ func getETLStats(ctx context.Context, db cli.Remote, name string, result any) er
 }
 
 // getETLDefinition returns the definition of a task, which the API calls its configuration.
-func getETLConfiguration(ctx context.Context, db cli.Remote, task etlStatus) (json.RawMessage, error) {
+func getETLDefinition(ctx context.Context, db cli.Remote, task etlStatus) (json.RawMessage, error) {
 	var resp struct{ Configuration json.RawMessage }
 	err := db.Get(ctx, "/task", url.Values{"taskName": {task.TaskName}, "type": {task.TaskType}}, &resp)
 	return resp.Configuration, err
@@ -151,7 +151,7 @@ func getETLConfiguration(ctx context.Context, db cli.Remote, task etlStatus) (js
 func newETLActionCommand(verb, short string, action func(cmd *cobra.Command, db cli.Remote, task etlStatus) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		var task etlStatus
-		if err := getETLStats(cmd.Context(), db, args[0], &task); err != nil {
+		if err := getETLStatus(cmd.Context(), db, args[0], &task); err != nil {
 			return err
 		}
 		return action(cmd, db, task)
@@ -176,7 +176,7 @@ func newETLShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
 		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it",
 			func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
-				text, err := getETLConfiguration(cmd.Context(), db, task)
+				text, err := getETLDefinition(cmd.Context(), db, task)
 				if err != nil {
 					return err
 				}
@@ -189,7 +189,7 @@ func newETLStatusCommand() *cobra.Command {
 		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2),
 			func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				var resp struct{ Transforms []json.RawMessage }
-				if err := getETLStats(cmd.Context(), db, args[0], &resp); err != nil {
+				if err := getETLStatus(cmd.Context(), db, args[0], &resp); err != nil {
 					return err
 				}
 				var notes []string

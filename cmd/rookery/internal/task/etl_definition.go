@@ -20,15 +20,15 @@ const etlFlagsHelp = "\nThe definition is that of the task with this name, if th
 // etlFlags holds the flags that define an ETL task for the commands "etl put", "etl test" and "etl
 // check".
 type etlFlags struct {
-	file, to, transform, script, schedule string
-	collections, tables                   []string
+	file, connectionString, transform, script, schedule string
+	collections, tables                                 []string
 }
 
 func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 	cmd.Long = cmd.Short + "." + etlFlagsHelp
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
-	flags.StringVar(&f.to, "to", "", "`name` of the connection string")
+	flags.StringVar(&f.connectionString, "to", "", "`name` of the connection string")
 	flags.StringVar(&f.transform, "transform", "", "`name` of the transform, if the task has several or is to get another")
 	flags.StringArrayVar(&f.collections, "collection", nil, "a `collection` to read; repeat for more, or @all_docs for all")
 	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input; without one, documents go as they are")
@@ -56,8 +56,8 @@ func (f *etlFlags) definition(cmd *cobra.Command, db cli.Remote, name string) (d
 	case f.file != "":
 		text, err = cli.ReadJSON(cmd, f.file)
 	case i >= 0:
-		text, err = getETLConfiguration(cmd.Context(), db, stats.Results[i])
-	case f.to == "" || len(f.collections) == 0:
+		text, err = getETLDefinition(cmd.Context(), db, stats.Results[i])
+	case f.connectionString == "" || len(f.collections) == 0:
 		err = cli.Usagef("there is no ETL task %q: define it with --to and --collection, or with --file", name)
 	}
 	if err != nil {
@@ -69,12 +69,12 @@ func (f *etlFlags) definition(cmd *cobra.Command, db cli.Remote, name string) (d
 	}
 	def["Name"] = name
 	delete(def, "TaskId")
-	return def, id, f.apply(cmd, def)
+	return def, id, f.applyToDefinition(cmd, def)
 }
 
-func (f *etlFlags) apply(cmd *cobra.Command, def etlObject) error {
-	if f.to != "" {
-		def["ConnectionStringName"] = f.to
+func (f *etlFlags) applyToDefinition(cmd *cobra.Command, def etlObject) error {
+	if f.connectionString != "" {
+		def["ConnectionStringName"] = f.connectionString
 	}
 	if f.schedule != "" {
 		def["RunFrequency"] = f.schedule

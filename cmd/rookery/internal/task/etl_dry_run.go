@@ -50,7 +50,7 @@ type etlDryRunStep struct {
 // task, and 100 document IDs.
 func newETLTestCommand() *cobra.Command {
 	var flags etlFlags
-	var files []string
+	var documentFiles []string
 	var deleted, asJSON bool
 	cmd := cli.DatabaseCommand("test URL/DATABASE NAME [ID...]", "Show what an ETL task would send, without sending it", cli.NonEmptyArgs(2, 102),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -58,8 +58,8 @@ func newETLTestCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			documents := make([]json.RawMessage, len(files))
-			for i, file := range files {
+			documents := make([]json.RawMessage, len(documentFiles))
+			for i, file := range documentFiles {
 				if documents[i], err = cli.ReadJSON(cmd, file); err != nil {
 					return err
 				}
@@ -76,22 +76,22 @@ func newETLTestCommand() *cobra.Command {
 				return err
 			}
 			var buf bytes.Buffer
-			failed := 0
+			failedCount := 0
 			for i := range resp.Results {
-				failed += resp.Results[i].writeTo(&buf)
+				failedCount += resp.Results[i].writeTo(&buf)
 			}
 			if asJSON {
 				err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
 			} else if _, err = buf.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
 				cli.Notef(cmd, "Dry run: nothing was sent.")
 			}
-			if err == nil && failed > 0 {
-				err = fmt.Errorf("documents that would become dead letters: %d", failed)
+			if err == nil && failedCount > 0 {
+				err = fmt.Errorf("documents that would become dead letters: %d", failedCount)
 			}
 			return err
 		})
 	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
-	cmd.Flags().StringArrayVar(&files, "document", nil,
+	cmd.Flags().StringArrayVar(&documentFiles, "document", nil,
 		"try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show what a delete of the documents would send")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the response of the server")
@@ -99,7 +99,7 @@ func newETLTestCommand() *cobra.Command {
 }
 
 // writeTo prints r, and returns the number of documents that failed.
-func (r *etlDryRunResult) writeTo(w io.Writer) (failed int) {
+func (r *etlDryRunResult) writeTo(w io.Writer) (failedCount int) {
 	fmt.Fprintf(w, "Transform %s\n", r.Transform)
 	if len(r.Documents) == 0 {
 		fmt.Fprintln(w, "  No documents in its collections.")
@@ -116,7 +116,7 @@ func (r *etlDryRunResult) writeTo(w io.Writer) (failed int) {
 			fmt.Fprintf(w, "  %s: FAILED: %s\n", d.ID, d.Error.Message)
 		}
 		if d.Error != nil {
-			failed++
+			failedCount++
 		}
 		for _, line := range d.Output {
 			fmt.Fprintln(w, indent("log: "+line, "    "))
@@ -126,7 +126,7 @@ func (r *etlDryRunResult) writeTo(w io.Writer) (failed int) {
 		r.Steps[i].writeTo(w)
 	}
 	fmt.Fprintln(w)
-	return failed
+	return failedCount
 }
 
 func (s *etlDryRunStep) writeTo(w io.Writer) {

@@ -19,15 +19,15 @@ import (
 // queueSinkFlags holds the flags that define a queue sink for the commands "queue-sink put" and
 // "queue-sink test".
 type queueSinkFlags struct {
-	file, from, scriptName, script string
-	queues                         []string
+	file, connectionString, scriptName, script string
+	queues                                     []string
 }
 
 func (f *queueSinkFlags) register(cmd *cobra.Command) *cobra.Command {
 	cmd.Long = cmd.Short + ".\nThe definition is that of the sink with this name, if there is one, or the JSON in --file. The other flags change it."
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
-	flags.StringVar(&f.from, "from", "", "`name` of the connection string")
+	flags.StringVar(&f.connectionString, "from", "", "`name` of the connection string")
 	flags.StringArrayVar(&f.queues, "queue", nil, "`name` of a queue or topic to read; repeat for more")
 	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input")
 	flags.StringVar(&f.scriptName, "script-name", "", "`name` of the script, if the sink has several or is to get another")
@@ -54,8 +54,8 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 	if dec.UseNumber(); dec.Decode(&def) != nil || def == nil {
 		return nil, 0, cli.Usagef("the definition must be a JSON object")
 	}
-	if def["Name"] = name; f.from != "" {
-		def["ConnectionStringName"] = f.from
+	if def["Name"] = name; f.connectionString != "" {
+		def["ConnectionStringName"] = f.connectionString
 	}
 	if len(f.queues) == 0 && f.script == "" {
 		return def, id, nil
@@ -123,7 +123,7 @@ func newQueueSinkPutCommand() *cobra.Command {
 
 func newQueueSinkTestCommand() *cobra.Command {
 	var flags queueSinkFlags
-	var message, id, key string
+	var message, messageID, key string
 	var headers map[string]string
 	var tombstone bool
 	cmd := cli.DatabaseCommand("test URL/DATABASE NAME",
@@ -141,17 +141,17 @@ func newQueueSinkTestCommand() *cobra.Command {
 			}
 			var result queueSinkDryRunResult
 			request := map[string]any{
-				"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key,
+				"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": messageID, "Key": key,
 				"Headers": headers, "Tombstone": tombstone,
 			}
 			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
 				return err
 			}
-			return result.print(cmd)
+			return result.printOrFail(cmd)
 		})
 	flags.register(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
 	cmd.Flags().StringVar(&message, "message", "", "the `text` of the message, @FILE, or - for standard input")
-	cmd.Flags().StringVar(&id, "id", "", "the `ID` of the message")
+	cmd.Flags().StringVar(&messageID, "id", "", "the `ID` of the message")
 	cmd.Flags().StringVar(&key, "key", "", "its `key` or routing key")
 	cmd.Flags().StringToStringVar(&headers, "header", nil, "a header, as `NAME=VALUE`; repeat for more")
 	cmd.Flags().BoolVar(&tombstone, "tombstone", false, "try a Kafka record without a value")
@@ -171,7 +171,7 @@ type queueSinkDryRunResult struct {
 
 // printOrFail prints what the script logged and what it would write. It returns the script's error,
 // if there is one.
-func (r *queueSinkDryRunResult) print(cmd *cobra.Command) error {
+func (r *queueSinkDryRunResult) printOrFail(cmd *cobra.Command) error {
 	out := cli.TerminalSafe(cmd.OutOrStdout())
 	for _, line := range r.Output {
 		fmt.Fprintln(out, "console.log:", line)

@@ -165,7 +165,7 @@ func newReplicationDeleteCommand() *cobra.Command {
 			suffix := ""
 			// Also delete the connection string that was created with the task, which has the
 			// task's name. If another task uses it, the server refuses, and it stays.
-			if t.ConnectionString == t.Name && deletePeerConnection(cmd, db, t.Name) == nil {
+			if t.ConnectionString == t.Name && deletePeerConnectionString(cmd, db, t.Name) == nil {
 				suffix = ", with its connection string"
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, suffix)

@@ -42,9 +42,9 @@ func (a *hubAccess) row() any {
 // the request.
 type grantFlags struct {
 	hubAccess
-	out, certificate string
-	urls             []string
-	days             uint16
+	outFile, certFile string
+	urls              []string
+	days              uint16
 }
 
 func newHubGrantCommand() *cobra.Command {
@@ -57,11 +57,11 @@ The certificate is good for this hub and for nothing else. If NAME has one alrea
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.HubToSink, "hub-to-sink", nil, "`path` that the sink gets: an ID, or a prefix such as 'products/*'; repeatable")
 	flags.StringArrayVar(&f.SinkToHub, "sink-to-hub", nil, "`path` that the sink may write; repeatable")
-	flags.StringVar(&f.out, "out", "", "new `file` for the sink, which only you can read (default NAME.sink)")
+	flags.StringVar(&f.outFile, "out", "", "new `file` for the sink, which only you can read (default NAME.sink)")
 	flags.StringArrayVar(&f.urls, "url", nil,
 		"`address` by which the sink reaches this cluster; repeatable (default: those of the database's nodes)")
 	flags.Uint16Var(&f.days, "days", 0, "`number` of days until the certificate expires (default: five years)")
-	flags.StringVar(&f.certificate, "certificate", "", "register the certificate in this `file`, whose key the sink has, and write no file")
+	flags.StringVar(&f.certFile, "certificate", "", "register the certificate in this `file`, whose key the sink has, and write no file")
 	cmd.MarkFlagsMutuallyExclusive("certificate", "out")
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/tasks/pull-replication/hub/access", cmd)
 }
@@ -79,8 +79,8 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	if info.Definition.WithFiltering && len(f.HubToSink)+len(f.SinkToHub) == 0 {
 		return cli.Usagef("hub %s filters: give paths with --hub-to-sink or --sink-to-hub, '*' for all documents", hub)
 	}
-	if f.certificate != "" {
-		return f.registerFile(cmd, db, hub)
+	if f.certFile != "" {
+		return f.registerCertificateFile(cmd, db, hub)
 	}
 	existing, err := findHubCertificates(cmd, db, hub, f.Name)
 	switch {
@@ -88,7 +88,7 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 		return err
 	case len(existing) == 0:
 		return f.issueCertificate(cmd, db, hub, info.Definition.Mode)
-	case f.out != "" || f.days != 0 || len(f.urls) > 0:
+	case f.outFile != "" || f.days != 0 || len(f.urls) > 0:
 		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first",
 			f.Name)
 	}
@@ -108,12 +108,12 @@ func (f *grantFlags) registerCertificate(cmd *cobra.Command, db cli.Remote, hub,
 	return db.Exchange(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
 }
 
-func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string) error {
-	data, err := os.ReadFile(f.certificate)
+func (f *grantFlags) registerCertificateFile(cmd *cobra.Command, db cli.Remote, hub string) error {
+	data, err := os.ReadFile(f.certFile)
 	if err != nil {
 		return err
 	}
-	c, err := cert.Parse(data, "", f.certificate)
+	c, err := cert.Parse(data, "", f.certFile)
 	if err != nil {
 		return err
 	}
@@ -132,15 +132,15 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 // with the private key, for the sink. If this command was given a certificate authority to trust
 // (--ca or ROOKERY_CA), the file passes it on to the sink.
 func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
-	bundle := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
+	config := sinkConfig{Format: sinkConfigFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }
 	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil,
 		&generated); err != nil {
 		return err
 	}
-	if bundle.Certificate = generated.Certificate; len(bundle.URLs) == 0 {
-		if bundle.URLs, err = advertisedURLs(cmd, db); err != nil {
+	if config.Certificate = generated.Certificate; len(config.URLs) == 0 {
+		if config.URLs, err = advertisedURLs(cmd, db); err != nil {
 			return err
 		}
 	}
@@ -149,10 +149,10 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 		if err != nil {
 			return err
 		}
-		bundle.Authority = string(text)
+		config.Authority = string(text)
 	}
-	out := cmp.Or(f.out, strings.NewReplacer("/", "-", `\`, "-").Replace(f.Name)+".sink")
-	if err := bundle.write(out); err != nil {
+	out := cmp.Or(f.outFile, strings.NewReplacer("/", "-", `\`, "-").Replace(f.Name)+".sink")
+	if err := config.write(out); err != nil {
 		return err
 	}
 	if err := f.registerCertificate(cmd, db, hub, generated.PublicKey); err != nil {
@@ -160,7 +160,7 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(),
 		"Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n",
-		out, strings.Join(bundle.URLs, ", "))
+		out, strings.Join(config.URLs, ", "))
 	return err
 }
 

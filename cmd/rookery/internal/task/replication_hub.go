@@ -18,7 +18,7 @@ const hubPath = "/admin/tasks/pull-replication/hub"
 
 // parseReplicationMode converts the value of --mode to the replication mode of the API: the
 // directions in which documents flow between a hub and a sink.
-func parseLinkMode(word string) (string, error) {
+func parseReplicationMode(word string) (string, error) {
 	return cli.ParseChoice(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"},
 		[2]string{"both", "HubToSink,SinkToHub"})
 }
@@ -50,7 +50,7 @@ func newHubCreateCommand() *cobra.Command {
 	var filter, preventDeletes, replace bool
 	var delay cli.DurationFlag
 	cmd := cli.DatabaseCommand("create URL/DATABASE HUB", "Create a hub", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		mode, err := parseLinkMode(mode)
+		mode, err := parseReplicationMode(mode)
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func newHubCreateCommand() *cobra.Command {
 			return err
 		}
 		outcome, nextStep := "created", " Connect a sink with 'rookery replication sink add'."
-		if isSecured(db) {
+		if usesHTTPS(db) {
 			nextStep = " Let a sink in with 'rookery replication hub grant'."
 		}
 		if id != 0 {
@@ -91,7 +91,7 @@ func newHubCreateCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/tasks/pull-replication/hub", cmd)
 }
 
-func isSecured(db cli.Remote) bool {
+func usesHTTPS(db cli.Remote) bool {
 	u, err := url.Parse(db.BaseURL)
 	return err == nil && u.Scheme == "https"
 }

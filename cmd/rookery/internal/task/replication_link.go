@@ -20,7 +20,7 @@ import (
 // connect to another database, the peer.
 type linkFlags struct {
 	name, node, connectionString string
-	certFile, keyFile, caFile    string
+	certFile, apiKeyFile, caFile string
 	replace                      bool
 	wait                         time.Duration
 }
@@ -33,7 +33,7 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 		"`name` of a stored connection string, in place of the other database's URL")
 	flags.StringVar(&f.certFile, "to-cert", "",
 		"client certificate `file` for the other cluster, PFX or PEM (password in $ROOKERY_TO_CERT_PASSWORD)")
-	flags.StringVar(&f.keyFile, "to-key-file", "", "`file` with an API key for the other cluster")
+	flags.StringVar(&f.apiKeyFile, "to-key-file", "", "`file` with an API key for the other cluster")
 	flags.StringVar(&f.caFile, "to-ca", "", "PEM `file` with the other cluster's certificate authority, if the certificate lacks it")
 	flags.BoolVar(&f.replace, "replace", false, "replace the task and the connection string of that name; the task keeps its position")
 	flags.DurationVar(&f.wait, "wait", 5*time.Second, "how long to wait for the first connection, to report how it went")
@@ -45,7 +45,7 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 
 // peerConnectionString is a connection string that points to the peer. Its Type is "Raven", the
 // API's type for a Rookery or RavenDB database.
-type peerConnection struct {
+type peerConnectionString struct {
 	Name, Type, Database string
 	URLs                 []string `json:"TopologyDiscoveryUrls"`
 	APIKey               string   `json:"ApiKey,omitempty"`
@@ -55,12 +55,12 @@ type peerConnection struct {
 
 // parsePeer returns the connection string for addresses, which must all name the same database. The
 // result is empty if --connection-string selects a stored one.
-func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peerConnection, err error) {
+func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peerConnectionString, err error) {
 	if (f.connectionString == "") == (len(addresses) == 0) {
 		return peer, cli.UsageErrorWithHelp(cmd, "name the other database either by its URL or with --connection-string")
 	}
 	scheme := "http"
-	if f.certFile+f.keyFile+f.caFile != "" {
+	if f.certFile+f.apiKeyFile+f.caFile != "" {
 		scheme = "https"
 	}
 	for _, text := range addresses {
@@ -81,13 +81,13 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 
 // readCredentials stores in peer the API key, the certificate authority and the client certificate
 // from the files that the flags name.
-func (f *linkFlags) readCredentials(peer *peerConnection) error {
+func (f *linkFlags) readCredentials(peer *peerConnectionString) error {
 	// Every API key begins with "rk1-". Reject a value that is the key itself rather than a file
 	// name, because the error of os.ReadFile would print it.
-	if strings.HasPrefix(f.keyFile, "rk1-") {
+	if strings.HasPrefix(f.apiKeyFile, "rk1-") {
 		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	}
-	for name, field := range map[string]*string{f.keyFile: &peer.APIKey, f.caFile: &peer.Authority} {
+	for name, field := range map[string]*string{f.apiKeyFile: &peer.APIKey, f.caFile: &peer.Authority} {
 		if name != "" {
 			text, err := os.ReadFile(name)
 			if err != nil {
@@ -115,7 +115,7 @@ func (f *linkFlags) readCredentials(peer *peerConnection) error {
 // linkTask describes an external replication or sink task to create or replace.
 type linkTask struct {
 	kind, defaultName string // defaultName applies without --name
-	peer              peerConnection
+	peer              peerConnectionString
 	path, property    string // the route, and the property of the request body that holds the definition
 	definition        map[string]any
 }
@@ -128,9 +128,9 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, task linkTask) error 
 	if err != nil {
 		return err
 	}
-	isNew := false
+	createdConnectionString := false
 	if f.connectionString == "" {
-		if isNew, err = f.putConnectionString(cmd, db, name, task.peer); err != nil {
+		if createdConnectionString, err = f.putConnectionString(cmd, db, name, task.peer); err != nil {
 			return err
 		}
 	}
@@ -139,8 +139,8 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, task linkTask) error 
 		task.definition["MentorNode"] = f.node
 	}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, task.path, nil, map[string]any{task.property: task.definition}, nil); err != nil {
-		if isNew {
-			err = errors.Join(err, deletePeerConnection(cmd, db, name))
+		if createdConnectionString {
+			err = errors.Join(err, deletePeerConnectionString(cmd, db, name))
 		}
 		return err
 	}
@@ -171,7 +171,7 @@ func findTaskIDToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, r
 
 // putConnectionString stores peer under name, and reports whether it created the connection string
 // rather than replaced it. Replacing requires --replace.
-func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnection) (isNew bool, err error) {
+func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnectionString) (isNew bool, err error) {
 	var existing struct{ RavenConnectionStrings map[string]any }
 	if err := db.Get(cmd.Context(), "/admin/connection-strings",
 		url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &existing); err != nil {
@@ -185,7 +185,7 @@ func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name 
 	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, peer, nil)
 }
 
-func deletePeerConnection(cmd *cobra.Command, db cli.Remote, name string) error {
+func deletePeerConnectionString(cmd *cobra.Command, db cli.Remote, name string) error {
 	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings",
 		url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
 }

@@ -14,11 +14,11 @@ import (
 )
 
 // sinkConfigFormat is the value of sinkConfig.Format, which identifies the file and its version.
-const sinkBundleFormat = "rookery sink 1"
+const sinkConfigFormat = "rookery sink 1"
 
 // sinkConfig is the content of the file that "replication hub grant" writes and "replication sink
 // add" reads. It holds everything that a sink needs to connect to the hub.
-type sinkBundle struct {
+type sinkConfig struct {
 	Format                              string
 	URLs                                []string `json:"Urls"`
 	Database, HubName, AccessName, Mode string
@@ -27,25 +27,25 @@ type sinkBundle struct {
 }
 
 // write creates the named file, which only the user can read. It fails if the file exists.
-func (b *sinkBundle) write(name string) error {
+func (c *sinkConfig) write(name string) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
 	out := json.NewEncoder(file)
 	out.SetIndent("", "  ")
-	if err := errors.Join(out.Encode(b), file.Close()); err != nil {
+	if err := errors.Join(out.Encode(c), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))
 	}
 	return nil
 }
 
-func readSinkBundle(name string) (b sinkBundle, err error) {
+func readSinkConfig(name string) (c sinkConfig, err error) {
 	text, err := os.ReadFile(name)
-	if err == nil && (json.Unmarshal(text, &b) != nil || b.Format != sinkBundleFormat) {
+	if err == nil && (json.Unmarshal(text, &c) != nil || c.Format != sinkConfigFormat) {
 		err = fmt.Errorf("%s is not a file of 'rookery replication hub grant'", name)
 	}
-	return b, err
+	return c, err
 }
 
 // sinkFlags holds the flags of "replication sink add". This kind of sink is the counterpart of a
@@ -79,11 +79,11 @@ func newSinkCommand() *cobra.Command {
 }
 
 func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
-	var bundle sinkBundle
-	var peer peerConnection
+	var config sinkConfig
+	var peer peerConnectionString
 	switch {
 	case len(args) == 1 && !cli.LooksLikeURL(args[0]):
-		bundle, peer, err = f.loadBundle(args[0])
+		config, peer, err = f.configAndPeerFromFile(args[0])
 	case len(f.urls) > 0:
 		err = cli.Usagef("--url replaces the addresses in a file: without one, give them as arguments")
 	default:
@@ -92,20 +92,20 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	if err != nil {
 		return err
 	}
-	hub := cmp.Or(f.hub, bundle.HubName)
+	hub := cmp.Or(f.hub, config.HubName)
 	if hub == "" {
 		return cli.Usagef("name the hub with --hub")
 	}
-	mode := cmp.Or(bundle.Mode, "HubToSink")
+	mode := cmp.Or(config.Mode, "HubToSink")
 	if f.mode != "" {
-		if mode, err = parseLinkMode(f.mode); err != nil {
+		if mode, err = parseReplicationMode(f.mode); err != nil {
 			return err
 		}
 	}
 	sink := map[string]any{"HubName": hub, "Mode": mode, "AllowedHubToSinkPaths": f.hubToSink, "AllowedSinkToHubPaths": f.sinkToHub}
-	if bundle.Certificate != "" {
-		sink["AccessName"], sink["CertificateWithPrivateKey"] = bundle.AccessName, bundle.Certificate
-	} else if f.certFile+f.keyFile != "" {
+	if config.Certificate != "" {
+		sink["AccessName"], sink["CertificateWithPrivateKey"] = config.AccessName, config.Certificate
+	} else if f.certFile+f.apiKeyFile != "" {
 		// Clear the certificate of a replaced task, which would take precedence over these
 		// credentials.
 		sink["CertificateWithPrivateKey"] = nil
@@ -118,15 +118,15 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 
 // configAndPeerFromFile reads a file of "replication hub grant", and derives from it the connection
 // string for the hub. The flags --url and --to-ca override the file.
-func (f *sinkFlags) loadBundle(name string) (bundle sinkBundle, peer peerConnection, err error) {
-	if f.certFile+f.keyFile != "" {
-		return bundle, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
+func (f *sinkFlags) configAndPeerFromFile(name string) (config sinkConfig, peer peerConnectionString, err error) {
+	if f.certFile+f.apiKeyFile != "" {
+		return config, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
 	}
-	if bundle, err = readSinkBundle(name); err != nil {
-		return bundle, peer, err
+	if config, err = readSinkConfig(name); err != nil {
+		return config, peer, err
 	}
-	if peer = (peerConnection{Database: bundle.Database, URLs: bundle.URLs, Authority: bundle.Authority}); len(f.urls) > 0 {
+	if peer = (peerConnectionString{Database: config.Database, URLs: config.URLs, Authority: config.Authority}); len(f.urls) > 0 {
 		peer.URLs = f.urls
 	}
-	return bundle, peer, f.readCredentials(&peer)
+	return config, peer, f.readCredentials(&peer)
 }

@@ -15,12 +15,12 @@ import (
 
 type restoreFlags struct {
 	targetFlags
-	time, timeline, file, source string
-	orEarlier                    bool
-	transaction                  uint64
+	time, timeline, backupFileName, sourceDatabase string
+	orEarlier                                      bool
+	transaction                                    uint64
 
 	replicas                 int
-	databaseKey              string
+	databaseKeyFile          string
 	unencrypted, skipIndexes bool
 	ids                      []string
 	collection               string
@@ -42,10 +42,10 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	flagSet.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
 	flagSet.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
 	flagSet.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
-	flagSet.StringVar(&f.file, "file", "", "restore up to the backup with this file name")
-	flagSet.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
+	flagSet.StringVar(&f.backupFileName, "file", "", "restore up to the backup with this file name")
+	flagSet.StringVar(&f.sourceDatabase, "source", "", "name of the database that was backed up, if the target has several")
 	flagSet.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
-	flagSet.StringVar(&f.databaseKey, "database-key", "", "`file` with the key that encrypts the new database")
+	flagSet.StringVar(&f.databaseKeyFile, "database-key", "", "`file` with the key that encrypts the new database")
 	flagSet.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
 	flagSet.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
 	flagSet.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
@@ -76,7 +76,7 @@ func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string)
 	if cmd.Flags().Changed("transaction") {
 		body["Transaction"] = f.transaction
 	}
-	body["Timeline"], body["LastFileNameToRestore"], body["SourceDatabase"] = f.timeline, f.file, f.source
+	body["Timeline"], body["LastFileNameToRestore"], body["SourceDatabase"] = f.timeline, f.backupFileName, f.sourceDatabase
 	body["OrEarlier"] = f.orEarlier
 	switch {
 	case len(f.ids) > 0 || cmd.Flags().Changed("collection"):
@@ -96,8 +96,8 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 	body["DatabaseName"], body["ReplicationFactor"], body["SkipIndexes"] = db.Name, f.replicas, f.skipIndexes
 	if f.unencrypted {
 		body["Encrypted"] = false
-	} else if f.databaseKey != "" {
-		if body["EncryptionKey"], err = cli.ReadKeyFile(cmd, f.databaseKey); err != nil {
+	} else if f.databaseKeyFile != "" {
+		if body["EncryptionKey"], err = cli.ReadKeyFile(cmd, f.databaseKeyFile); err != nil {
 			return err
 		}
 	}

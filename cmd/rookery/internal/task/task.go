@@ -149,12 +149,12 @@ func newTaskActionCommand(use, short, route, pastVerb string, argCount int) *cob
 		if err != nil {
 			return err
 		}
-		var got struct{ Task taskStatus }
-		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
+		var result struct{ Task taskStatus }
+		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&result), resp.Body.Close()); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, pastVerb,
-			cmp.Or(got.Task.Owner, "none"), got.Task.Why)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", result.Task.Name, pastVerb,
+			cmp.Or(result.Task.Owner, "none"), result.Task.Why)
 		return err
 	})
 }

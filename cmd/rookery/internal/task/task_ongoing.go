@@ -16,7 +16,7 @@ func newTaskDeleteCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK",
 		"Delete an ETL, queue sink, replication, backup or subscription task", cli.NonEmptyArgs(2, 2),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			t, err := findOngoingTask(cmd, db, args[0])
+			t, err := findDeletableTask(cmd, db, args[0])
 			if err != nil {
 				return err
 			}
@@ -31,7 +31,7 @@ func newTaskDeleteCommand() *cobra.Command {
 // findDeletableTask finds a task by its name or by KIND/NAME. It accepts ETL tasks, queue sinks and
 // replication tasks, which the list marks with a TaskID, as well as subscriptions and backups. It
 // rejects all other tasks, such as expiration, because they come from the database's configuration.
-func findOngoingTask(cmd *cobra.Command, db cli.Remote, name string) (found taskStatus, err error) {
+func findDeletableTask(cmd *cobra.Command, db cli.Remote, name string) (found taskStatus, err error) {
 	var resp struct{ Tasks []taskStatus }
 	if err := db.Get(cmd.Context(), "/tasks/status", nil, &resp); err != nil {
 		return found, err

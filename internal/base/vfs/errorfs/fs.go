@@ -12,10 +12,10 @@ import (
 type FS struct {
 	inner vfs.FS
 
-	mu     sync.Mutex // guards the fields below
-	rule   Rule
-	count  int
-	byKind [kindCount]int
+	mu            sync.Mutex // guards the fields below
+	rule          Rule
+	opCount       int
+	opCountByKind [kindCount]int
 }
 
 // New returns an FS that wraps inner. It injects no errors until Fail is called.
@@ -35,11 +35,11 @@ func (f *FS) OpCount(kinds ...Kind) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(kinds) == 0 {
-		return f.count
+		return f.opCount
 	}
 	n := 0
 	for _, kind := range kinds {
-		n += f.byKind[kind]
+		n += f.opCountByKind[kind]
 	}
 	return n
 }
@@ -57,9 +57,9 @@ func (f *FS) begin(op Op) error {
 func (f *FS) applyRule(op Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	op.Seq = f.count
-	f.count++
-	f.byKind[op.Kind]++
+	op.Seq = f.opCount
+	f.opCount++
+	f.opCountByKind[op.Kind]++
 	if f.rule == nil {
 		return nil
 	}

@@ -33,22 +33,22 @@ func (e *WaitError) Error() string { return "waiting for a result" }
 // A Gate blocks one operation until the test releases it.
 type Gate struct {
 	Reached <-chan struct{} // closed when the operation has reached the gate
-	Open    chan<- error    // send nil to let the operation run, or an error to fail it
+	Release chan<- error    // send nil to let the operation run, or an error to fail it
 }
 
 // BlockNext returns a gate that blocks the next operation for which match returns true. It replaces
 // the current rule.
 func (f *FS) BlockNext(match func(Op) bool) Gate {
-	reached, open, blocked := make(chan struct{}), make(chan error), false
+	reached, release, blocked := make(chan struct{}), make(chan error), false
 	f.Fail(func(op Op) error {
 		if blocked || !match(op) {
 			return nil
 		}
 		blocked = true
 		close(reached)
-		return &WaitError{Until: open}
+		return &WaitError{Until: release}
 	})
-	return Gate{reached, open}
+	return Gate{reached, release}
 }
 
 // Nth returns a rule that fails one operation with err: the one with index n among operations of

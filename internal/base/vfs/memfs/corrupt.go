@@ -32,13 +32,13 @@ func (d *disk) files() map[string]*node {
 //
 // Corrupt panics if the file does not exist, or if f is recording, because the recording would miss
 // the change.
-func (f *FS) Corrupt(name string, damage func([]byte) []byte) {
+func (f *FS) Corrupt(name string, modify func([]byte) []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	invariant.Assert(!f.recording, "corrupt %q while recording", name)
+	invariant.Assert(!f.isRecording, "corrupt %q while recording", name)
 	n, err := f.find(name)
 	invariant.Assert(err == nil && !n.isDir, "corrupt %q, which is not a file", name)
-	bytes := damage(slices.Clone(n.current.bytes))
+	bytes := modify(slices.Clone(n.current.bytes))
 	f.disk.used += int64(len(bytes)) - n.size
 	n.size = int64(len(bytes))
 	n.current.resize(n.size)

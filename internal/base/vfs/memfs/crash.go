@@ -41,16 +41,16 @@ func CrashModes() []CrashMode {
 func (f *FS) AfterCrash(mode CrashMode, seed uint64, opts ...Option) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.recording {
+	if f.isRecording {
 		return f.crashAtLocked(f.opCount, mode, seed, opts)
 	}
 	invariant.Assert(!f.crashesDisabled, "AfterCrash on a disk made with WithoutCrashes")
-	return newImage(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: seededRand(seed)}, opts)
+	return newFSAfterCrash(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 
-func newImage(c crash, opts []Option) *FS {
+func newFSAfterCrash(c crash, opts []Option) *FS {
 	f := newFS(opts)
-	f.disk = c.image(true, !f.crashesDisabled)
+	f.disk = c.buildImage(true, !f.crashesDisabled)
 	f.startRecording()
 	return f
 }
@@ -65,16 +65,16 @@ type crash struct {
 
 // buildImage builds the disk that survives the crash. readable and crashable set the fields of the
 // same names in the result.
-func (c crash) image(readable, crashable bool) *disk {
+func (c crash) buildImage(readable, crashable bool) *disk {
 	result := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
-	result.root = c.imageDir(result, c.disk.root, c.survivingEntries())
+	result.root = c.copyDir(result, c.disk.root, c.survivingEntries())
 	return result
 }
 
 // copyDir copies what survives of dir and of everything below it into result. entries is the result
 // of survivingEntries; a directory that is missing from that map keeps its durable entries. copyDir
 // visits the names in sorted order, so that node IDs are deterministic.
-func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
+func (c crash) copyDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
 	image := newDirectory(result.nextID())
 	result.nodes[image.id] = image
 	names := entries[dir]
@@ -82,7 +82,7 @@ func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*n
 		names = dir.durableEntries
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		child := c.imageNode(result, names[name], entries)
+		child := c.copyNode(result, names[name], entries)
 		child.parent, child.name = image, name
 		image.entries[name] = child
 		if result.crashable {
@@ -93,9 +93,9 @@ func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*n
 }
 
 // copyNode is like copyDir for a node that may be a file or a directory.
-func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*node) *node {
+func (c crash) copyNode(result *disk, n *node, entries map[*node]map[string]*node) *node {
 	if n.isDir {
-		return c.imageDir(result, n, entries)
+		return c.copyDir(result, n, entries)
 	}
 	data := c.survivingContent(n)
 	image := &node{id: result.nextID(), size: int64(len(data.bytes)), current: data}

@@ -78,7 +78,7 @@ func runLengthEncode(data []byte) string {
 }
 
 // crashOutcomes returns the set of dumps that a crash mode produces over many seeds.
-func outcomes(t failer, disk *memfs.FS, mode memfs.CrashMode) map[string]bool {
+func crashOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode) map[string]bool {
 	t.Helper()
 	seen := map[string]bool{}
 	for seed := range uint64(seedCount) {
@@ -93,7 +93,7 @@ func wantOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode, want ...string
 	for _, w := range want {
 		wantSet[w] = true
 	}
-	if diff := cmp.Diff(wantSet, outcomes(t, disk, mode)); diff != "" {
+	if diff := cmp.Diff(wantSet, crashOutcomes(t, disk, mode)); diff != "" {
 		t.Fatalf("%v: outcomes -want +got\n%s", mode, diff)
 	}
 }
@@ -200,7 +200,7 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 	wantOutcomes(t, disk, memfs.SyncedOnly, "f: 4096×\"o\"\n")
 	wantOutcomes(t, disk, memfs.AllWritten, "f: 4096×\"t\"\n")
 	wantOutcomes(t, disk, memfs.RandomSubset, "f: 4096×\"o\"\n", "f: 4096×\"t\"\n")
-	if n := len(outcomes(t, disk, memfs.Torn)); n < 10 {
+	if n := len(crashOutcomes(t, disk, memfs.Torn)); n < 10 {
 		t.Errorf("got %d different outcomes for a torn write of 8 sectors, want at least 10", n)
 	}
 }
@@ -287,7 +287,7 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 			must(t, err)
 			return data
 		}
-		past := [][]byte{readFile()} // the contents that the file has had since its last sync, oldest first
+		pastStates := [][]byte{readFile()} // the contents that the file has had since its last sync, oldest first
 		for i := range rapid.IntRange(0, 8).Draw(t, "ops") {
 			off := int64(rapid.IntRange(0, sizeMax-1).Draw(t, "off"))
 			switch rapid.SampledFrom([]string{"write", "write", "write", "truncate", "allocate", "sync"}).Draw(t, "op") {
@@ -299,15 +299,15 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 				must(t, f.Allocate(0, off+1))
 			case "sync":
 				must(t, f.Sync())
-				past = nil
+				pastStates = nil
 			}
-			past = append(past, readFile())
+			pastStates = append(pastStates, readFile())
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
 		for _, mode := range memfs.CrashModes() {
 			survived, err := vfs.ReadFile(disk.AfterCrash(mode, seed), "f")
 			must(t, err)
-			wantPastState(t, mode, survived, past)
+			wantPastState(t, mode, survived, pastStates)
 		}
 	})
 }
@@ -315,15 +315,15 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 // wantPastState fails the test unless the length of survived, and each of its sectors, come from
 // pastStates, the contents of the file since its last sync. The mode SyncedOnly allows only the
 // first of these states, and AllWritten only the last.
-func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]byte) {
+func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, pastStates [][]byte) {
 	switch mode {
 	case memfs.SyncedOnly:
-		past = past[:1]
+		pastStates = pastStates[:1]
 	case memfs.AllWritten:
-		past = past[len(past)-1:]
+		pastStates = pastStates[len(pastStates)-1:]
 	}
 	sizes := map[int]bool{}
-	for _, p := range past {
+	for _, p := range pastStates {
 		sizes[len(p)] = true
 	}
 	if !sizes[len(survived)] {
@@ -331,7 +331,7 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]b
 	}
 	for at := 0; at < len(survived); at += 512 {
 		sector := survived[at:min(at+512, len(survived))]
-		if !sectorInPastState(past, sector, at) {
+		if !sectorInPastState(pastStates, sector, at) {
 			t.Fatalf("%v: the sector at %d never had this content: %s", mode, at, runLengthEncode(sector))
 		}
 	}
@@ -342,9 +342,9 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]b
 //
 // It also tries each state cut to the length of each later one. A truncation can survive although
 // the writes before it did not, and then removes the end of an older state.
-func sectorInPastState(past [][]byte, sector []byte, off int) bool {
-	for i, p := range past {
-		for _, later := range past[i:] {
+func sectorInPastState(pastStates [][]byte, sector []byte, off int) bool {
+	for i, p := range pastStates {
+		for _, later := range pastStates[i:] {
 			p = p[:min(len(p), len(later))]
 			padded := make([]byte, len(sector))
 			if off < len(p) {

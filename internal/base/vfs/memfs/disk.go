@@ -118,14 +118,14 @@ func (d *disk) link(op *Op) {
 
 func (d *disk) unlink(op *Op) {
 	change := d.newDirChange(op)
-	d.drop(change.node)
+	d.markUnlinked(change.node)
 	d.applyDirChange(change)
 }
 
 func (d *disk) move(op *Op) {
 	change := d.newDirChange(op)
 	if replaced := change.to.entries[change.newName]; replaced != nil {
-		d.drop(replaced)
+		d.markUnlinked(replaced)
 	}
 	change.node.parent, change.node.name = change.to, change.newName
 	d.applyDirChange(change)
@@ -133,7 +133,7 @@ func (d *disk) move(op *Op) {
 
 // markUnlinked records that n is no longer in the tree, and no longer counts as used space. The
 // caller removes or replaces its directory entry. Open files can continue to use n.
-func (d *disk) drop(n *node) {
+func (d *disk) markUnlinked(n *node) {
 	d.used -= n.size
 	n.parent = nil
 }

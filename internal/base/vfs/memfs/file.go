@@ -72,7 +72,7 @@ func (h *file) fittingPrefix(p []byte, off int64) ([]byte, error) {
 // case they must be copied. They are needed if the write is recorded, if the power is cut during
 // it, or if it stays pending until the next sync (see node.addPending).
 func (h *file) retainsData(through bool) bool {
-	if h.fs.recording || h.fs.opCount == h.fs.dieAt {
+	if h.fs.isRecording || h.fs.opCount == h.fs.dieAt {
 		return true
 	}
 	return h.fs.disk.crashable && !(through && len(h.node.writes) == 0)

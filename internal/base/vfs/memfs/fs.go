@@ -19,7 +19,7 @@ import (
 type FS struct {
 	dieAt           int // operation at which the power is cut; -1 for never
 	onPowerCut      func()
-	recording       bool
+	isRecording     bool
 	crashesDisabled bool
 	sizeBytesMax    int64 // 0 means no limit
 
@@ -30,7 +30,7 @@ type FS struct {
 	ops      []Op
 	opCount  int
 	inFlight *Op // the operation during which the power was cut
-	recorded recording
+	replay   recording
 }
 
 // New returns an empty file system.
@@ -97,14 +97,14 @@ func (f *FS) execute(op Op) error {
 	}
 	f.opCount++
 	f.disk.apply(&op)
-	f.log(op)
+	f.appendToOps(op)
 	return nil
 }
 
 // appendToOps adds op to f.ops. Only a recording needs the data of writes and the complete list;
 // see Ops.
-func (f *FS) log(op Op) {
-	if f.recording {
+func (f *FS) appendToOps(op Op) {
+	if f.isRecording {
 		f.ops = append(f.ops, op)
 		return
 	}
@@ -269,19 +269,19 @@ func (f *FS) Rename(oldName, newName string) error {
 // checkRename returns an error if a node cannot be renamed into toDir. The parameter moved is that
 // node, and replaced is the node that has the new name now, or nil. Only a file can replace another
 // node, and only another file.
-func checkRename(n, to, replaced *node) error {
-	if !to.isDir {
+func checkRename(moved, toDir, replaced *node) error {
+	if !toDir.isDir {
 		return errNotDirectory
 	}
-	for dir := to; dir != nil; dir = dir.parent {
-		if dir == n {
+	for dir := toDir; dir != nil; dir = dir.parent {
+		if dir == moved {
 			return fmt.Errorf("into itself: %w", fs.ErrInvalid)
 		}
 	}
 	if replaced == nil {
 		return nil
 	}
-	if replaced.isDir || n.isDir {
+	if replaced.isDir || moved.isDir {
 		return fs.ErrExist
 	}
 	return nil

@@ -67,7 +67,7 @@ func TestCorrupt_ChangesBytesDurably(t *testing.T) {
 }
 
 // The write is operation 4 (see newSyncedDisk), so the power is cut at the Sync that follows it.
-func TestDieAtOp_AllowsReads(t *testing.T) {
+func TestDieAtOp_FailsChangesButAllowsReads(t *testing.T) {
 	disk := newSyncedDisk(t, 100, memfs.DieAtOp(5))
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('n', 10), 0)

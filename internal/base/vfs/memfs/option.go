@@ -18,7 +18,7 @@ func OnPowerCut(f func()) Option {
 // Record retains all operations with their data, so that after a single run CrashAt can simulate a
 // power cut at any of them. It uses memory for every byte written.
 func Record() Option {
-	return func(f *FS) { f.recording = true }
+	return func(f *FS) { f.isRecording = true }
 }
 
 // WithoutCrashes disables crash simulation, which halves the memory usage and makes writes cheaper.

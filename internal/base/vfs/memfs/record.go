@@ -19,13 +19,13 @@ type recording struct {
 func (f *FS) CrashAt(op int, mode CrashMode, seed uint64, opts ...Option) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	invariant.Assert(f.recording, "CrashAt on a disk made without Record")
+	invariant.Assert(f.isRecording, "CrashAt on a disk made without Record")
 	return f.crashAtLocked(op, mode, seed, opts)
 }
 
 func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *FS {
 	invariant.Assert(at >= 0 && at <= f.opCount, "crash at operation %d of %d", at, f.opCount)
-	r := &f.recorded
+	r := &f.replay
 	if r.disk == nil || at < r.replayed {
 		r.rewind()
 	}
@@ -36,22 +36,22 @@ func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *
 	if at < f.opCount {
 		inFlight = &f.ops[at]
 	}
-	return newImage(crash{disk: r.disk, inFlight: inFlight, mode: mode, seed: seededRand(seed)}, opts)
+	return newFSAfterCrash(crash{disk: r.disk, inFlight: inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 
 func (r *recording) rewind() {
 	r.replayed = 0
 	// r.start has no unsynced changes, so its crash image is a plain copy with the same node IDs.
-	r.disk = crash{disk: r.start}.image(false, true)
+	r.disk = crash{disk: r.start}.buildImage(false, true)
 }
 
 // startRecording starts recording from the disk's current state, if Record was given. From then on,
 // the durable state is derived from the recording, so the disk itself no longer maintains it.
 func (f *FS) startRecording() {
-	if !f.recording {
+	if !f.isRecording {
 		return
 	}
-	f.recorded.start = crash{disk: f.disk}.image(false, true)
+	f.replay.start = crash{disk: f.disk}.buildImage(false, true)
 	f.disk.crashable = false
 	for _, n := range f.disk.nodes {
 		n.synced, n.durableEntries = content{}, nil

@@ -17,11 +17,11 @@ func runWorkload(disk vfs.FS) error {
 	steps := []func() error{
 		func() error { return disk.MkdirAll("db/journals") },
 		func() error { return vfs.WriteFileDurable(disk, "db/header", fill('h', 600)) },
-		func() error { return growAndSync(disk, "db/data") },
-		func() error { return writeBlocks(disk, "db/journals/1", 3) },
+		func() error { return writeTruncateAndSync(disk, "db/data") },
+		func() error { return writeThroughBlocks(disk, "db/journals/1", 3) },
 		func() error { return disk.SyncDir("db/journals") },
 		func() error { return disk.Rename("db/journals/1", "db/spare") },
-		func() error { return writeBlocks(disk, "db/journals/2", 2) },
+		func() error { return writeThroughBlocks(disk, "db/journals/2", 2) },
 		func() error { return vfs.WriteFileDurable(disk, "db/header", fill('i', 700)) },
 		func() error { return disk.RemoveAll("db/journals") },
 	}
@@ -33,7 +33,7 @@ func runWorkload(disk vfs.FS) error {
 	return nil
 }
 
-func growAndSync(disk vfs.FS, name string) error {
+func writeTruncateAndSync(disk vfs.FS, name string) error {
 	f, err := disk.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func growAndSync(disk vfs.FS, name string) error {
 	return errors.Join(writeErr, moreErr, f.Truncate(9_000), f.Sync(), f.Close())
 }
 
-func writeBlocks(disk vfs.FS, name string, n int) error {
+func writeThroughBlocks(disk vfs.FS, name string, n int) error {
 	f, err := disk.Open(name, vfs.Write|vfs.Create|vfs.WriteThrough)
 	if err != nil {
 		return err
@@ -146,12 +146,12 @@ func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 	if got := findCrashViolation(t, vfs.WriteFileDurable); got != "" {
 		t.Error(got)
 	}
-	for name, write := range map[string]func(vfs.FS, string, []byte) error{
+	for name, writeFile := range map[string]func(vfs.FS, string, []byte) error{
 		"without syncing the file":      unsafeWriter(false, true, true),
 		"without syncing the directory": unsafeWriter(true, false, true),
 		"in place":                      unsafeWriter(true, true, false),
 	} {
-		if findCrashViolation(t, write) == "" {
+		if findCrashViolation(t, writeFile) == "" {
 			t.Errorf("found no violation for writing %s, want one", name)
 		}
 	}
@@ -160,13 +160,13 @@ func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 // findCrashViolation calls writeFile to replace the contents of a file, and simulates a power cut
 // at each operation of that call. It describes the first crash image with invalid contents, or
 // returns "" if there is none.
-func findCrashViolation(t *testing.T, write func(vfs.FS, string, []byte) error) string {
+func findCrashViolation(t *testing.T, writeFile func(vfs.FS, string, []byte) error) string {
 	t.Helper()
 	before, after := string(fill('a', 3000)), string(fill('b', 5000))
 	disk := memfs.New(memfs.Record())
 	must(t, vfs.WriteFileDurable(disk, "f", []byte(before)))
 	begin := disk.OpCount()
-	must(t, write(disk, "f", []byte(after)))
+	must(t, writeFile(disk, "f", []byte(after)))
 	end := disk.OpCount()
 	for i := begin; i <= end; i++ {
 		for _, mode := range memfs.CrashModes() {

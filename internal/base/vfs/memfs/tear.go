@@ -32,9 +32,9 @@ func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
 	}
 	chances := [...]uint64{128, 16, 240, 64, 192, 250, 6, 128}
 	p.keepChance = chances[c.seed.draw(purposeChance, n.id, 0)%uint64(len(chances))]
-	upTo := p.drawLengthPrefix(writes)
-	p.writesEnd = firstShrink(writes, upTo)
-	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, upTo, p.writesEnd)
+	lengthPrefix := p.drawLengthPrefix(writes)
+	p.writesEnd = firstShrink(writes, lengthPrefix)
+	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, lengthPrefix, p.writesEnd)
 	return p
 }
 
@@ -66,8 +66,8 @@ func (p *crashPlan) drawLengthPrefix(writes []pendingWrite) int {
 
 // firstShrink returns the index of the first shrinking write at or after startIndex, or len(writes)
 // if there is none.
-func firstShrink(writes []pendingWrite, from int) int {
-	for i := from; i < len(writes); i++ {
+func firstShrink(writes []pendingWrite, startIndex int) int {
+	for i := startIndex; i < len(writes); i++ {
 		if writes[i].shrinks {
 			return i
 		}
@@ -79,11 +79,11 @@ func firstShrink(writes []pendingWrite, from int) int {
 // is the length that the first lengthPrefix writes produce. The result is raised to cover the
 // write-through writes since the last shrink, because they are durable. Writes from index writesEnd
 // on are ignored.
-func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
+func sizeAfter(fileBytes int64, writes []pendingWrite, lengthPrefix, writesEnd int) int64 {
 	var durableEnd int64
 	for i, w := range writes[:writesEnd] {
-		if i < upTo {
-			size = w.size
+		if i < lengthPrefix {
+			fileBytes = w.size
 		}
 		if w.shrinks {
 			durableEnd = 0
@@ -92,7 +92,7 @@ func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
 			durableEnd = max(durableEnd, w.off+int64(len(w.data)))
 		}
 	}
-	return max(size, durableEnd)
+	return max(fileBytes, durableEnd)
 }
 
 // writeSurvivingUnits copies to dst the units of w, the write with index i, that reached the disk.

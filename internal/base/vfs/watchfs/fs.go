@@ -21,7 +21,7 @@ const timePerByte = 100 * time.Nanosecond
 type FS struct {
 	vfs.FS
 	limit        time.Duration
-	overdue      atomic.Int64              // running operations that have exceeded their time limit
+	stalledCount atomic.Int64              // running operations that have exceeded their time limit
 	lastStallEnd atomic.Pointer[time.Time] // when the last stalled operation finished
 }
 
@@ -30,7 +30,7 @@ type FS struct {
 func New(inner vfs.FS, limit time.Duration) *FS { return &FS{FS: inner, limit: limit} }
 
 // Stalled reports whether an operation is currently stalled. It never blocks.
-func (f *FS) Stalled() bool { return f.overdue.Load() > 0 }
+func (f *FS) Stalled() bool { return f.stalledCount.Load() > 0 }
 
 // StalledWithin reports whether an operation is currently stalled, or was stalled less than d ago.
 // It never blocks.
@@ -48,7 +48,7 @@ func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, di
 // begin starts the timer for an operation on the given number of bytes. If the timer fires, the
 // operation counts as stalled. The caller must pass the timer to FS.end when the operation returns.
 func (f *FS) begin(bytes int) *time.Timer {
-	return time.AfterFunc(f.limit+time.Duration(bytes)*timePerByte, func() { f.overdue.Add(1) })
+	return time.AfterFunc(f.limit+time.Duration(bytes)*timePerByte, func() { f.stalledCount.Add(1) })
 }
 
 // end stops the timer of an operation. If the timer has fired already, end records that the stall
@@ -56,7 +56,7 @@ func (f *FS) begin(bytes int) *time.Timer {
 func (f *FS) end(timer *time.Timer) {
 	if !timer.Stop() {
 		f.lastStallEnd.Store(new(time.Now()))
-		f.overdue.Add(-1)
+		f.stalledCount.Add(-1)
 	}
 }
 
@@ -66,17 +66,17 @@ func (f *FS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	if err != nil || mode&(vfs.Write|vfs.WriteThrough) == 0 {
 		return inner, err
 	}
-	return &file{File: inner, fs: f, durable: mode&vfs.WriteThrough != 0}, nil
+	return &file{File: inner, fs: f, writeThrough: mode&vfs.WriteThrough != 0}, nil
 }
 
 type file struct {
 	vfs.File
-	fs      *FS
-	durable bool
+	fs           *FS
+	writeThrough bool
 }
 
 func (f *file) WriteAt(p []byte, off int64) (int, error) {
-	if f.durable {
+	if f.writeThrough {
 		defer f.fs.end(f.fs.begin(len(p)))
 	}
 	return f.File.WriteAt(p, off)

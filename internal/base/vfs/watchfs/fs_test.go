@@ -14,7 +14,7 @@ import (
 // check blocks one operation for two seconds, with a limit of one second. The large write is not a
 // stall, because its 12 MiB are allowed about 1.26 seconds more.
 func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
-	check := func(name string, mode vfs.Mode, op func(vfs.File) error, want bool) {
+	check := func(name string, mode vfs.Mode, op func(vfs.File) error, wantStall bool) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			slow := errorfs.New(memfs.New())
@@ -29,14 +29,14 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 			if <-time.After(999 * time.Millisecond); disk.Stalled() {
 				t.Errorf("%s is reported as stalled before the limit", name)
 			}
-			if <-time.After(time.Second); disk.Stalled() != want {
-				t.Errorf("%s after 2 s: Stalled() = %v, want %v", name, !want, want)
+			if <-time.After(time.Second); disk.Stalled() != wantStall {
+				t.Errorf("%s after 2 s: Stalled() = %v, want %v", name, !wantStall, wantStall)
 			}
-			gate.Open <- nil
+			gate.Release <- nil
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
-			if <-time.After(time.Second); disk.Stalled() || disk.StalledWithin(time.Second) || disk.StalledWithin(2*time.Second) != want {
+			if <-time.After(time.Second); disk.Stalled() || disk.StalledWithin(time.Second) || disk.StalledWithin(2*time.Second) != wantStall {
 				t.Errorf("%s: one second after it ended, Stalled or StalledWithin is wrong; want only StalledWithin(2s) to be true, and only after a stall", name)
 			}
 		})

@@ -118,23 +118,23 @@ func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 	parts = make(Parts, 0, len(g.Replicas))
 	for len(src) > 0 {
 		p := Part{}
-		var replicaIndex, first, length, removed uint64
+		var replicaIndex, first, lastOffset, removed uint64
 		if replicaIndex, src, ok = uvarint(src); !ok || replicaIndex >= uint64(len(g.Replicas)) {
 			return nil, false
 		}
 		if first, src, ok = uvarint(src); !ok || first > math.MaxInt64 {
 			return nil, false
 		}
-		if length, src, ok = uvarint(src); !ok || length > math.MaxInt64-first {
+		if lastOffset, src, ok = uvarint(src); !ok || lastOffset > math.MaxInt64-first {
 			return nil, false
 		}
 		if p.Sum, src, ok = varint(src); !ok {
 			return nil, false
 		}
-		if removed, src, ok = uvarint(src); !ok || removed > length+1 {
+		if removed, src, ok = uvarint(src); !ok || removed > lastOffset+1 {
 			return nil, false
 		}
-		p.Copy, p.First, p.Last = g.Replicas[replicaIndex], int64(first), int64(first+length)
+		p.Copy, p.First, p.Last = g.Replicas[replicaIndex], int64(first), int64(first+lastOffset)
 		if removed > 0 {
 			p.Removed = p.First + int64(removed-1)
 			if p.RemovedSum, src, ok = varint(src); !ok {

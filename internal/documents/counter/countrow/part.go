@@ -140,16 +140,16 @@ func (ps Parts) Merge(other Parts) Parts {
 // delete. It ignores a delete from before the first addition in that sum, because the sum does not
 // contain the additions that such a delete removed.
 func mergePart(a, b Part) Part {
-	newer, removed := a, a
+	newer, laterDelete := a, a
 	if b.Last > a.Last && !mutation.Is(mutation.LoseMerged) {
 		newer = b
 	}
 	if b.Removed > a.Removed {
-		removed = b
+		laterDelete = b
 	}
 	newer.Removed, newer.RemovedSum = 0, 0
-	if removed.Removed >= newer.First {
-		newer.Removed, newer.RemovedSum = removed.Removed, removed.RemovedSum
+	if laterDelete.Removed >= newer.First {
+		newer.Removed, newer.RemovedSum = laterDelete.Removed, laterDelete.RemovedSum
 	}
 	return newer
 }

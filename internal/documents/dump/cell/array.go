@@ -33,7 +33,7 @@ func classifyArray(cell []byte) Kinds {
 // ElementKind returns the kind to which the elements of arrays with the kinds k are converted. That
 // is NumberArray or BooleanArray if the arrays have only such elements, apart from NULL, and
 // otherwise TextArray.
-func Elements(k Kinds) Kinds {
+func ElementKind(k Kinds) Kinds {
 	if k &= NumberArray | BooleanArray | TextArray; k == NumberArray || k == BooleanArray {
 		return k
 	}

@@ -36,7 +36,7 @@ func FuzzCell(f *testing.F) {
 		}
 		parseOutput(cell.AppendAmount(nil, text, '.'))
 		parseOutput(cell.AppendAmount(nil, text, ','))
-		if kind.Has(cell.Arrays) && parseOutput(cell.AppendArray(nil, text, cell.Elements(kind))) == nil {
+		if kind.Has(cell.Arrays) && parseOutput(cell.AppendArray(nil, text, cell.ElementKind(kind))) == nil {
 			t.Fatal("AppendArray() failed for a cell that is classified as an array")
 		}
 		if date := parseOutput(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {

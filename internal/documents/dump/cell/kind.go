@@ -64,10 +64,10 @@ const (
 // Sets of kinds.
 const (
 	// LocaleDates are the kinds of dates whose notation depends on the locale.
-	LocalDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
-	Dates      = ISODate | SQLTime | PostgresTime | LocalDates
-	Booleans   = Boolean | SheetBoolean
-	Arrays     = NumberArray | BooleanArray | TextArray | NullArray | MultiElement
+	LocaleDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
+	Dates       = ISODate | SQLTime | PostgresTime | LocaleDates
+	Booleans    = Boolean | SheetBoolean
+	Arrays      = NumberArray | BooleanArray | TextArray | NullArray | MultiElement
 	// JSONNumbers are the kinds that are valid JSON numbers as they are.
 	JSONNumbers = Integer | Fraction | PointOrGroup | LongDigits | Exponent
 	// Formatted are the kinds of numbers that are formatted for display.
@@ -94,7 +94,7 @@ func (c *Classifier) Classify(cell []byte) Kinds {
 	}
 	switch first := cell[0]; {
 	case first == '[' || first == '{' || first == '"':
-		return c.classifyNested(cell)
+		return c.classifyDelimited(cell)
 	case first == '\\':
 		if hex, ok := bytes.CutPrefix(cell, []byte(`\x`)); ok && len(bytes.Trim(hex, "0123456789abcdef")) == 0 {
 			return Bytea
@@ -149,7 +149,7 @@ func classifyWord(cell []byte) Kinds {
 }
 
 // classifyDelimited returns the kind of a cell that starts with a bracket, a brace or a quote.
-func (c *Classifier) classifyNested(cell []byte) Kinds {
+func (c *Classifier) classifyDelimited(cell []byte) Kinds {
 	switch {
 	case string(cell) == "{}":
 		return EmptyBraces

@@ -53,11 +53,11 @@ const (
 )
 
 // AppendDocumentPrefix appends the common prefix of the keys of all of a document's series.
-func AppendDocument(dst, document []byte) []byte { return append(append(dst, document...), 0) }
+func AppendDocumentPrefix(dst, document []byte) []byte { return append(append(dst, document...), 0) }
 
 // AppendSeriesKey appends the key of a series.
 func AppendSeriesKey(dst, document []byte, name string) []byte {
-	return append(append(AppendDocument(dst, document), timeseries.FoldName(name)...), 0)
+	return append(append(AppendDocumentPrefix(dst, document), timeseries.FoldName(name)...), 0)
 }
 
 // DecodeRange decodes the first and last time of a deleted range from FieldFrom and FieldTo. A
@@ -73,7 +73,7 @@ func DecodeRange(from, to []byte) (first, last timeseries.Instant, err error) {
 
 // AppendRangeEnd appends the content of FieldTo: the last time of a deleted range, and the highest
 // round that the range deletes.
-func AppendLast(dst []byte, last timeseries.Instant, round uint32) []byte {
+func AppendRangeEnd(dst []byte, last timeseries.Instant, round uint32) []byte {
 	dst = timeseries.AppendKey(dst, timeseries.Key{At: last})
 	if round > 0 {
 		dst = binary.BigEndian.AppendUint32(dst, round)

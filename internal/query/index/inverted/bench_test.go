@@ -115,7 +115,7 @@ func BenchmarkChange(b *testing.B) {
 	initial := &orders{ids: o.ids[:initialCount], docs: o.docs[:initialCount]}
 	env, w := openBenchIndex(b)
 	buildIndex(b, env, w, initial, 16384, 2)
-	next, changed := initialCount, 0
+	next, position := initialCount, 0
 	for _, batch := range []int{1, 10, 50} {
 		run := func(name string, put func()) {
 			b.Run(fmt.Sprintf("%s/batch=%d", name, batch), func(b *testing.B) {
@@ -147,9 +147,9 @@ func BenchmarkChange(b *testing.B) {
 		}
 		run("new", func() { o.put(b, w, next%len(o.ids), 2); next++ })
 		run("changed", func() {
-			changed += 7919
-			o.docs[changed%initialCount] = o.docs[(changed*31)%initialCount]
-			o.put(b, w, changed%initialCount, 2)
+			position += 7919
+			o.docs[position%initialCount] = o.docs[(position*31)%initialCount]
+			o.put(b, w, position%initialCount, 2)
 		})
 	}
 }

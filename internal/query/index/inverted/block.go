@@ -101,8 +101,8 @@ func (b *bitmap) add(block []byte) {
 		return
 	}
 	for ; len(block) > 1; block = block[2:] {
-		low := binary.LittleEndian.Uint16(block) & (blockRows - 1)
-		b[low/64] |= 1 << (low % 64)
+		offset := binary.LittleEndian.Uint16(block) & (blockRows - 1)
+		b[offset/64] |= 1 << (offset % 64)
 	}
 }
 
@@ -159,11 +159,11 @@ func checkBlock(block []byte) string {
 	}
 	last := -1
 	for ; len(block) > 0; block = block[2:] {
-		low := int(binary.LittleEndian.Uint16(block))
-		if low <= last || low >= blockRows {
+		offset := int(binary.LittleEndian.Uint16(block))
+		if offset <= last || offset >= blockRows {
 			return "rows out of order"
 		}
-		last = low
+		last = offset
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ import (
 // The structure of the trees themselves is checked by package storage.
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		c := checker{yield: yield, fields: map[uint16]*Field{metaField: {}}, lengths: map[uint16]lengthStats{}}
+		c := checker{yield: yield, fieldsByNumber: map[uint16]*Field{metaField: {}}, lengths: map[uint16]lengthStats{}}
 		r, err := NewReader(tx)
 		if err != nil {
 			c.report(err)
@@ -37,7 +37,7 @@ type checker struct {
 	yield   func(error) bool
 	stopped bool
 
-	fields map[uint16]*Field
+	fieldsByNumber map[uint16]*Field
 	// Expected totals, computed from the records.
 	postings int                    // pairs of a row and one of its terms
 	counts   int                    // stored term frequencies and field lengths
@@ -58,10 +58,10 @@ func (c *checker) checkFields() {
 	fields, err := c.Fields()
 	c.report(err)
 	for _, f := range fields {
-		if c.fields[f.number] != nil {
+		if c.fieldsByNumber[f.number] != nil {
 			c.reportf("field "+f.Name, "its number is not its own")
 		}
-		c.fields[f.number] = f
+		c.fieldsByNumber[f.number] = f
 	}
 }
 
@@ -104,7 +104,7 @@ func (c *checker) checkRecord(row uint32, r *record) {
 			c.report(err)
 			return
 		}
-		f := c.fields[data.field]
+		f := c.fieldsByNumber[data.field]
 		if f == nil {
 			c.reportf("row", "%d has something in the unknown field %d", row, data.field)
 			return
@@ -176,7 +176,7 @@ func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
 	c.report(err)
 	var rows bitmap
 	rows.add(stored)
-	if low := row & (blockRows - 1); rows[low/64]&(1<<(low%64)) == 0 {
+	if offset := row & (blockRows - 1); rows[offset/64]&(1<<(offset%64)) == 0 {
 		c.reportf("row", "%d is not found by what it has in field %d, %q", row, field, term)
 	}
 }

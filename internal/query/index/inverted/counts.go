@@ -28,15 +28,15 @@ func (c countEntry) block() uint32 { return c.row >> countBlockBits }
 // sorted and belong to that block.
 func appendCounts(dst, old []byte, changes []countEntry) []byte {
 	for _, c := range changes {
-		low := c.row & (1<<countBlockBits - 1)
-		for len(old) >= countBytes && countOffset(old) < low {
+		offset := c.row & (1<<countBlockBits - 1)
+		for len(old) >= countBytes && countOffset(old) < offset {
 			dst, old = append(dst, old[:countBytes]...), old[countBytes:]
 		}
-		if len(old) >= countBytes && countOffset(old) == low {
+		if len(old) >= countBytes && countOffset(old) == offset {
 			old = old[countBytes:]
 		}
 		if c.n > 0 {
-			v := low | uint32(min(c.n, countMax))<<countBlockBits
+			v := offset | uint32(min(c.n, countMax))<<countBlockBits
 			dst = append(dst, byte(v), byte(v>>8), byte(v>>16))
 		}
 	}

@@ -39,7 +39,7 @@ func makeDecades() []decade {
 // numberRuns returns the sorted runs for the numbers of a field whose text is at least minText; see
 // searcher.sortedRuns. There is one run for each decade and sign, and a last run for all numbers in
 // scientific notation.
-func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
+func (s *searcher) numberRuns(f *Field, minText []byte, reverse bool) ([]*sortedRun, error) {
 	smallest, largest, ok, err := s.numberRange(f)
 	if !ok || err != nil {
 		return nil, err
@@ -55,11 +55,11 @@ func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun
 			if negative && d.from == 0 || high.compare(floatNumber(d.from)) < 0 || low.compare(floatNumber(d.to)) >= 0 {
 				continue
 			}
-			r := &sortedRun{searcher: s, field: f, reverse: reverse, terms: s.iterateDecade(f, d, negative, reverse, d.scanStart(from, negative))}
+			r := &sortedRun{searcher: s, field: f, reverse: reverse, terms: s.iterateDecade(f, d, negative, reverse, d.scanStart(minText, negative))}
 			if d.scientific {
-				err = scientific.bufferFrom(r, from)
+				err = scientific.bufferFrom(r, minText)
 			} else {
-				err = r.skipBelow(from)
+				err = r.skipBelow(minText)
 				runs = append(runs, r)
 			}
 			if err != nil {
@@ -72,13 +72,13 @@ func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun
 }
 
 // bufferFrom drains source, and appends to r.buffered the terms whose text is at least minText.
-func (r *sortedRun) bufferFrom(other *sortedRun, from []byte) error {
-	for other.next() {
-		if bytes.Compare(other.text, from) >= 0 {
-			r.buffered = append(r.buffered, bufferedTerm{bytes.Clone(other.text), slices.Clone(other.blocks)})
+func (r *sortedRun) bufferFrom(source *sortedRun, minText []byte) error {
+	for source.next() {
+		if bytes.Compare(source.text, minText) >= 0 {
+			r.buffered = append(r.buffered, bufferedTerm{bytes.Clone(source.text), slices.Clone(source.blocks)})
 		}
 	}
-	return other.terms.err
+	return source.terms.err
 }
 
 // numberRange returns the smallest and the largest number in a field. ok is false if it has no
@@ -112,28 +112,28 @@ func (s *searcher) iterateDecade(f *Field, d decade, negative, reverse bool, sta
 // is at least minText. The value is close to the first such number, and never after it. If negative
 // is set, the texts start with a minus sign. A result of d.to means that the scan will find
 // nothing.
-func (d *decade) scanStart(text []byte, negative bool) number {
+func (d *decade) scanStart(minText []byte, negative bool) number {
 	first := floatNumber(d.from)
-	if negative && len(text) > 0 {
-		if text[0] > '-' {
+	if negative && len(minText) > 0 {
+		if minText[0] > '-' {
 			return floatNumber(d.to)
 		}
-		if text[0] < '-' {
+		if minText[0] < '-' {
 			return first
 		}
-		text = text[1:]
+		minText = minText[1:]
 	}
 	n := 0 // length of the prefix of minText that a number in the decade can start with
-	for n < len(text) && d.allowsByte(n, text[n]) {
+	for n < len(minText) && d.allowsByte(n, minText[n]) {
 		n++
 	}
-	if n == 0 && len(text) > 0 && text[0] > '9' {
+	if n == 0 && len(minText) > 0 && minText[0] > '9' {
 		return floatNumber(d.to)
 	}
 	if n == 0 || d.scientific {
 		return first
 	}
-	return d.padDigits(text[:n], n < len(text) && text[n] > d.maxByteAt(n))
+	return d.padDigits(minText[:n], n < len(minText) && minText[n] > d.maxByteAt(n))
 }
 
 // allowsByte reports whether byte i of an unsigned number in the decade can be c.

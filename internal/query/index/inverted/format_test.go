@@ -50,10 +50,10 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 
 // Terms sort like their values, and no term is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
-	number := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
+	value := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
 		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(sampleValues()))
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := toDoc(t, number.Draw(t, "a")).Root(), toDoc(t, number.Draw(t, "b")).Root()
+		a, b := toDoc(t, value.Draw(t, "a")).Root(), toDoc(t, value.Draw(t, "b")).Root()
 		x, y := inverted.EncodeTerm(a), inverted.EncodeTerm(b)
 		want, comparable := 0, a.IsNull() == b.IsNull() && (a.Kind() == jsondoc.Number) == (b.Kind() == jsondoc.Number)
 		if comparable && !a.IsNull() {

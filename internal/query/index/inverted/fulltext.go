@@ -169,9 +169,9 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 
 // withinDistance reports whether all of the query's wordCount distinct words occur in one value,
 // with at most distance other words between the first and the last.
-func withinDistance(positions []termPosition, words, distance int) bool {
+func withinDistance(positions []termPosition, wordCount, distance int) bool {
 	// how often each word occurs in positions[start:i+1], and how many of the words occur there
-	freq, distinct := make([]int, words), 0
+	freq, distinct := make([]int, wordCount), 0
 	start := 0
 	for i, p := range positions {
 		if positions[start].value != p.value {
@@ -181,8 +181,8 @@ func withinDistance(positions []termPosition, words, distance int) bool {
 		if freq[p.queryTerm]++; freq[p.queryTerm] == 1 {
 			distinct++
 		}
-		for distinct == words {
-			if p.position-positions[start].position+1-words <= distance {
+		for distinct == wordCount {
+			if p.position-positions[start].position+1-wordCount <= distance {
 				return true
 			}
 			if freq[positions[start].queryTerm]--; freq[positions[start].queryTerm] == 0 {

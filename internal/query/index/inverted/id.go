@@ -69,13 +69,13 @@ func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 // collectIDs scans the document IDs in order, starting at startID, calls match for each, and
 // returns the rows of the IDs that match. It stops when match reports that no more matches can
 // follow.
-func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
+func (s *searcher) collectIDs(startID []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	cursor := s.ids.Cursor()
 	ok := false
-	if len(from) > 0 {
-		ok = cursor.Seek(from)
+	if len(startID) > 0 {
+		ok = cursor.Seek(startID)
 	} else {
 		ok = cursor.First()
 	}

@@ -81,8 +81,8 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 // collectNumbers adds the rows that have a number whose text is accepted by match. The numbers are
 // scanned as several runs, each sorted by text; see sortedRun. The scan of each run starts at
 // minText, and ends when match reports that no more matches can follow.
-func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
-	runs, err := s.numberRuns(f, from, false)
+func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, minText []byte, match func(text []byte) (match, more bool)) error {
+	runs, err := s.numberRuns(f, minText, false)
 	for _, r := range runs {
 		for err == nil && r.next() {
 			matches, more := match(r.text)

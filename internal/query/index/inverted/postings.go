@@ -28,14 +28,14 @@ func (f *flushState) writeTerms() {
 	}
 	for number := range f.changed {
 		if c := &f.changed[number]; len(c.termChanges) > 0 {
-			f.writeValues(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
+			f.writeFieldPostings(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
 		}
 	}
 }
 
 // writeFieldPostings updates the posting lists of the terms of one field, whose key prefix is
 // prefix. If withCounts is set, it also updates the term frequencies.
-func (f *flushState) writeValues(prefix []byte, c *fieldChanges, withCounts bool) {
+func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCounts bool) {
 	f.sortedTerms = c.terms.sortedNumbers(f.sortedTerms, f.w.arena)
 	next := uint32(0)
 	// A counting sort groups the changes by term. This loop turns each changeCount into the start
@@ -109,7 +109,7 @@ func storedFrequency(n int) int {
 // writeBlocks applies changes to the posting list of the term with the given key prefix.
 func (f *flushState) writeBlocks(prefix []byte, changes []postingChange) {
 	if len(changes) > 0 {
-		f.w.totals.current().invalidate(prefix, f.tx)
+		f.w.totals.loadTable().invalidate(prefix, f.txID)
 	}
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1

@@ -19,7 +19,7 @@ type Result struct {
 	expectedHits int
 	scores       *scorer   // nil if all rows have the same score
 	distance     *orderKey // the first ByDistance order
-	rows         iter.Seq2[uint32, error]
+	sortedRows   iter.Seq2[uint32, error]
 	multiRow     rowSet // matching rows of documents with several rows; empty with KeepDuplicates
 	duplicates   int
 }
@@ -53,9 +53,9 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
-		result.rows = result.scores.ranked(req.ExpectedHits)
+		result.sortedRows = result.scores.ranked(req.ExpectedHits)
 	} else {
-		result.rows = s.sortRows(rows, order)
+		result.sortedRows = s.sortRows(rows, order)
 	}
 	if !req.KeepDuplicates {
 		multiRow, err := s.multiRowDocuments()

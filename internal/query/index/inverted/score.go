@@ -28,10 +28,10 @@ type scorer struct {
 	boosted windowedSet    // rows with a row-level boost
 	clauses []clauseScorer // in the order in which their scores are added
 
-	window   uint32 // number of the current window, to which scores belongs
-	complete bool   // scores is filled for all rows of the current window
-	scores   [windowRows]float64
-	last     scoredRow // the last row that scorer.ranked has yielded, with its score
+	windowNumber uint32 // number of the current window, to which scores belongs
+	windowScored bool   // scores is filled for all rows of the current window
+	scores       [windowRows]float64
+	last         scoredRow // the last row that scorer.ranked has yielded, with its score
 }
 
 // clauseScorer scores one word of a search, or one clause that is not a full-text search.
@@ -84,37 +84,37 @@ func (s *scorer) rowScore(row uint32) (float64, error) {
 	if s.last.valid && s.last.row == row {
 		return s.last.score, nil
 	}
-	if n := row / windowRows; !s.complete || s.window != n {
+	if n := row / windowRows; !s.windowScored || s.windowNumber != n {
 		s.moveToWindow(n)
 		rows := s.rows.window(n)
 		if err := s.scoreWindow(&rows); err != nil {
 			return 0, err
 		}
-		s.complete = true
+		s.windowScored = true
 	}
 	return s.scores[row%windowRows], nil
 }
 
 // add adds the clauses of q, with their scores multiplied by factor. The clauses apply only to the
 // rows in eligible, which match the enclosing conditions.
-func (s *scorer) add(q Query, within rowSet, factor float64) error {
+func (s *scorer) add(q Query, eligible rowSet, factor float64) error {
 	switch q := q.(type) {
 	case nil, All, None, Not:
 		return nil
 	case Boost:
-		return s.add(q.Term, within, factor*q.Factor)
+		return s.add(q.Term, eligible, factor*q.Factor)
 	case And:
-		return s.addConjunction(q.Terms, within, factor)
+		return s.addConjunction(q.Terms, eligible, factor)
 	case Or:
-		return s.addDisjunction(q.Terms, within, factor)
+		return s.addDisjunction(q.Terms, eligible, factor)
 	case Intersect:
-		return s.addDisjunction(q.Terms, within, factor)
+		return s.addDisjunction(q.Terms, eligible, factor)
 	case Search:
 		f, err := s.field(q.Field)
 		if f == nil || err != nil {
 			return err
 		}
-		return s.addWords(f, q.Text, within, factor)
+		return s.addWords(f, q.Text, eligible, factor)
 	}
 	rows, err := s.evalQuery(q)
 	if err != nil {
@@ -124,12 +124,12 @@ func (s *scorer) add(q Query, within rowSet, factor float64) error {
 	if err != nil {
 		return err
 	}
-	return s.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), field: f})
+	return s.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(eligible)}, weight: factor * s.idf(rows.count), field: f})
 }
 
-func (s *scorer) addConjunction(operands []Query, within rowSet, factor float64) error {
+func (s *scorer) addConjunction(operands []Query, eligible rowSet, factor float64) error {
 	for _, q := range operands {
-		if err := s.add(q, within, factor); err != nil {
+		if err := s.add(q, eligible, factor); err != nil {
 			return err
 		}
 	}
@@ -139,15 +139,15 @@ func (s *scorer) addConjunction(operands []Query, within rowSet, factor float64)
 // addDisjunction adds the operands of a disjunction, each only for the rows that it matches. An
 // operand that is a conjunction must be restricted to its matches here; a single clause restricts
 // itself.
-func (s *scorer) addDisjunction(operands []Query, within rowSet, factor float64) error {
+func (s *scorer) addDisjunction(operands []Query, eligible rowSet, factor float64) error {
 	for _, q := range operands {
-		operandRows := within
+		operandRows := eligible
 		if and, ok := q.(And); ok {
 			rows, err := s.evalQuery(and)
 			if err != nil {
 				return err
 			}
-			operandRows = within.and(rows)
+			operandRows = eligible.and(rows)
 		}
 		if err := s.add(q, operandRows, factor); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (s *scorer) idf(rows int) float64 {
 }
 
 // addWords adds a clause for each word of a search.
-func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64) error {
+func (s *scorer) addWords(f *Field, query string, eligible rowSet, factor float64) error {
 	norms, err := s.loadNorms(f)
 	if err != nil {
 		return err
@@ -191,7 +191,7 @@ func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 			return err
 		}
 		clause := clauseScorer{
-			rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count),
+			rows: windowedSet{rowSet: rows.and(eligible)}, weight: factor * s.idf(rows.count),
 			freqs: s.newFrequencyReader(f, &word), norms: norms, field: f,
 		}
 		if err := s.addClause(clause); err != nil {
@@ -224,7 +224,7 @@ func (s *scorer) addClause(clause clauseScorer) error {
 
 // moveToWindow moves to window n without computing its scores.
 func (s *scorer) moveToWindow(n uint32) {
-	s.window, s.complete = n, false
+	s.windowNumber, s.windowScored = n, false
 	for i := range s.clauses {
 		s.clauses[i].current = s.clauses[i].rows.window(n)
 	}
@@ -241,10 +241,10 @@ func (s *scorer) scoreWindow(rows *window) error {
 	if s.boosted.count == 0 {
 		return nil
 	}
-	boosted := s.boosted.window(s.window)
+	boosted := s.boosted.window(s.windowNumber)
 	boosted = boosted.and(rows)
 	for offset := range boosted.all() {
-		r, err := s.record(s.window*windowRows + offset)
+		r, err := s.record(s.windowNumber*windowRows + offset)
 		if err != nil {
 			return err
 		}
@@ -270,7 +270,7 @@ func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
 		}
 		return nil
 	}
-	if err := clause.load(s.window, rows); err != nil {
+	if err := clause.load(s.windowNumber, rows); err != nil {
 		return err
 	}
 	for i, word := range common {
@@ -285,17 +285,17 @@ func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
 // scoreBoostedClause is like scoreClause for a field with boosts. common is the subset of rows that
 // match the clause.
 func (s *scorer) scoreBoostedClause(clause *clauseScorer, common, rows *window) error {
-	if err := clause.load(s.window, rows); err != nil {
+	if err := clause.load(s.windowNumber, rows); err != nil {
 		return err
 	}
-	boosts := clause.boosts.window(s.window)
+	boosts := clause.boosts.window(s.windowNumber)
 	for offset := range common.all() {
 		score := clause.weight
 		if clause.norms != nil {
 			score *= clause.tfFactor(offset)
 		}
 		if boosts.has(offset) {
-			r, err := s.record(s.window*windowRows + offset)
+			r, err := s.record(s.windowNumber*windowRows + offset)
 			if err != nil {
 				return err
 			}

@@ -154,13 +154,13 @@ func TestSearch_MatchesModel(t *testing.T) {
 		idx, m := newIndex(t), model{}
 		idx.extensionItems = rapid.Bool().Draw(t, "extension items")
 		defer func() { idx.close(t) }()
-		rowNumber := 0
+		lastRowTag := 0
 		put := func(t *rapid.T) {
 			id := fmt.Sprintf("D/%d", rapid.IntRange(0, 30).Draw(t, "id"))
 			var rows []jsondoc.Doc
 			for range rapid.SampledFrom([]int{0, 1, 1, 1, 1, 2, rowsMax}).Draw(t, "rows") {
-				rowNumber++
-				row := map[string]any{"row": rowNumber}
+				lastRowTag++
+				row := map[string]any{"row": lastRowTag}
 				for _, field := range fieldNames {
 					if rapid.IntRange(0, 3).Draw(t, "has") > 0 {
 						row[field] = drawValue(t)
@@ -203,11 +203,11 @@ func TestSearch_MatchesModel(t *testing.T) {
 func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Query, orders []inverted.Order) {
 	t.Helper()
 	wantIDs, wantRows := m.search(q)
-	byNumber := map[int64]modelRow{}
+	byTag := map[int64]modelRow{}
 	for _, row := range m.rows() {
 		n, _ := row.fields.Field("row")
 		i, _ := n.Int64()
-		byNumber[i] = row
+		byTag[i] = row
 	}
 	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
@@ -234,7 +234,7 @@ func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Quer
 				t.Fatal(err)
 			}
 			n, _ := stored.Int64()
-			row, ok := byNumber[n]
+			row, ok := byTag[n]
 			if !ok || row.id != hit.ID || previous != nil && compareRows(*previous, row, orders) > 0 {
 				t.Fatalf("%#v %+v\nthe row tagged %d of %s is unexpected or out of order: %s comes after %s", q, orders, n, hit.ID, row.fields.Raw(), previous.fields.Raw())
 			}

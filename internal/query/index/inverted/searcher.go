@@ -19,7 +19,7 @@ type searcher struct {
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
 	// over. It is 0 if there is no such plan; see filterRows.
 	scanAllowance int
-	fields        map[string]*Field // cache by name; nil for a field that does not exist
+	fieldCache    map[string]*Field // cache by name; nil for a field that does not exist
 }
 
 // newSearcher returns a searcher with a budget of termsMax terms, or TermsMax if that is 0.
@@ -63,7 +63,7 @@ func (s *searcher) loadRecord(row uint32) (record, error) {
 // field returns the field with the given name, or nil if no row ever had it. It returns a
 // *QueryError for a field that is only stored and not indexed.
 func (s *searcher) field(name string) (*Field, error) {
-	if f, ok := s.fields[name]; ok {
+	if f, ok := s.fieldCache[name]; ok {
 		return f, nil
 	}
 	f, err := s.Field(name)
@@ -73,10 +73,10 @@ func (s *searcher) field(name string) (*Field, error) {
 	if f != nil && f.Options.Indexing == entry.No {
 		return nil, &QueryError{Field: name, Reason: "it is not indexed, only stored: it can be read, but not searched or ordered by"}
 	}
-	if s.fields == nil {
-		s.fields = map[string]*Field{}
+	if s.fieldCache == nil {
+		s.fieldCache = map[string]*Field{}
 	}
-	s.fields[name] = f
+	s.fieldCache[name] = f
 	return f, nil
 }
 

@@ -31,7 +31,7 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 			return nil, nil
 		}
 	}
-	if independent, err := s.rowsAreIndependent(req.KeepDuplicates); !independent || err != nil {
+	if asStored, err := s.canYieldRowsAsStored(req.KeepDuplicates); !asStored || err != nil {
 		return nil, err
 	}
 	key := postingKeyPrefix(f.number, term)
@@ -39,7 +39,7 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, rows: s.postings(key)}, s.spend(lookupCost)
+	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, sortedRows: s.postings(key)}, s.spend(lookupCost)
 }
 
 // countPostings returns the number of rows of the term with the given key prefix.
@@ -64,7 +64,7 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 // canYieldRowsAsStored reports whether the rows of a posting list can be returned in their stored
 // order, without filtering. That is so if no row is boosted and no duplicate documents have to be
 // removed. A boosted row exists if the meta term markBoosted has any block.
-func (s *searcher) rowsAreIndependent(keepDuplicates bool) (bool, error) {
+func (s *searcher) canYieldRowsAsStored(keepDuplicates bool) (bool, error) {
 	if !keepDuplicates {
 		if extensions, err := s.hasExtensionItems(); extensions || err != nil || s.RowCount() != s.DocumentCount() {
 			return false, err

@@ -102,36 +102,36 @@ func (r *sortedRun) sortBuffered() {
 
 // sortedRuns returns the sorted runs of a field. They cover the texts that are greater than or
 // equal to minText, or all texts if minText is empty or reverse is set.
-func (s *searcher) sortedRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
-	stringRun, err := s.stringRun(f, from, reverse)
+func (s *searcher) sortedRuns(f *Field, minText []byte, reverse bool) ([]*sortedRun, error) {
+	stringRun, err := s.stringRun(f, minText, reverse)
 	if err != nil {
 		return nil, err
 	}
-	numberRuns, err := s.numberRuns(f, from, reverse)
+	numberRuns, err := s.numberRuns(f, minText, reverse)
 	return append(numberRuns, stringRun), err
 }
 
 // stringRun returns the run of the field's string terms.
-func (s *searcher) stringRun(f *Field, from []byte, reverse bool) (*sortedRun, error) {
+func (s *searcher) stringRun(f *Field, minText []byte, reverse bool) (*sortedRun, error) {
 	first := []byte{markText}
-	if len(from) > 0 {
-		first = appendPlainTerm(nil, from, true)
+	if len(minText) > 0 {
+		first = appendPlainTerm(nil, minText, true)
 		first = first[:min(len(first), termBytesMax)]
 	}
 	r := &sortedRun{
 		searcher: s, field: f, reverse: reverse, terms: s.iterateTerms(fieldKey(f.number, first), fieldKey(f.number, []byte{markText + 1}), reverse),
 	}
-	return r, r.skipBelow(from)
+	return r, r.skipBelow(minText)
 }
 
 // skipBelow skips the terms whose text is less than minText. The initial seek of the run is
 // approximate, because it may have used only a prefix of minText.
-func (r *sortedRun) skipBelow(from []byte) error {
-	if len(from) == 0 || r.reverse {
+func (r *sortedRun) skipBelow(minText []byte) error {
+	if len(minText) == 0 || r.reverse {
 		return nil
 	}
 	for r.next() {
-		if bytes.Compare(r.text, from) >= 0 {
+		if bytes.Compare(r.text, minText) >= 0 {
 			r.buffered = append([]bufferedTerm{{bytes.Clone(r.text), slices.Clone(r.blocks)}}, r.buffered...)
 			break
 		}

@@ -99,8 +99,8 @@ func (s *searcher) collectPoints(matches *rowSetBuilder, filter *spatialFilter, 
 // cellKey returns the key prefix of the field's terms at a grid position (see spatial_terms.go).
 // mark is markPoint or markCell. Both kinds of terms start with the marker and the position, so
 // cellKey builds a cell term, cuts off its level, and replaces its marker.
-func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
-	key := appendCellTerm(nil, geo.Cell{First: cell})[:cellBytes-1]
+func (s *searcher) cellKey(f *Field, mark byte, position uint64) []byte {
+	key := appendCellTerm(nil, geo.Cell{First: position})[:cellBytes-1]
 	key[0] = mark
 	return fieldKey(f.number, key)
 }
@@ -187,7 +187,7 @@ func (o *orderKey) distance(r *record) (float64, error) {
 	}
 	d := o.field.space().Distance(shapes[0].Center(), geo.Point{X: o.Longitude, Y: o.Latitude})
 	if o.Miles && !o.field.Options.Spatial.Cartesian {
-		d /= geo.MileKM
+		d /= geo.KMPerMile
 	}
 	if o.RoundTo > 0 {
 		d = math.Floor(d/o.RoundTo) * o.RoundTo

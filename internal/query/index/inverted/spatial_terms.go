@@ -115,7 +115,7 @@ func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 	if !o.Cartesian {
 		s = s.OnGlobe()
 		if unit == Miles || unit == UnitOfField && o.Miles {
-			s = s.InUnits(geo.MileKM)
+			s = s.WithRadiiInKM(geo.KMPerMile)
 		}
 	}
 	if _, isPoint := s.Point(); o.BoxesOnly && !isPoint {

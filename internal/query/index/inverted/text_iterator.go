@@ -18,8 +18,8 @@ type textIterator struct {
 
 // iterateTexts returns an iterator over the texts that are greater than or equal to minText, or
 // over all texts if minText is empty or reverse is set.
-func (s *searcher) iterateTexts(f *Field, from []byte, reverse bool) (*textIterator, error) {
-	runs, err := s.sortedRuns(f, from, reverse)
+func (s *searcher) iterateTexts(f *Field, minText []byte, reverse bool) (*textIterator, error) {
+	runs, err := s.sortedRuns(f, minText, reverse)
 	if err != nil {
 		return nil, err
 	}

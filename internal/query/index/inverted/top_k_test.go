@@ -192,7 +192,7 @@ func TestSearch_RanksByBM25(t *testing.T) {
 
 // wantRanked searches with Request.ExpectedHits set to expectedHits, reads at most hitsToRead hits,
 // and compares them with the model.
-func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
+func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expectedHits, hitsToRead int) {
 	t.Helper()
 	var want []inverted.Hit
 	clauses := r.clauses(q, 1)
@@ -213,7 +213,7 @@ func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expected, taken 
 			t.Fatal(err)
 		}
 		order := []inverted.Order{{By: inverted.ByScore}}
-		result, err := reader.Search(t.Context(), inverted.Request{Query: q, Order: order, ExpectedHits: expected})
+		result, err := reader.Search(t.Context(), inverted.Request{Query: q, Order: order, ExpectedHits: expectedHits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -228,7 +228,7 @@ func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expected, taken 
 			if n == len(want) || hit != want[n] {
 				t.Fatalf("%+v: hit %d is %+v, want %+v", q, n, hit, want[n:min(n+1, len(want))])
 			}
-			if n++; n == taken {
+			if n++; n == hitsToRead {
 				return
 			}
 		}

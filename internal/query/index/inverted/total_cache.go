@@ -49,13 +49,15 @@ func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 }
 
 // UseCache makes r use c. tx is the transaction that r was created from.
-func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID = c.current(), tx.ID() }
+func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) {
+	r.totals, r.txID = c.loadTable(), tx.ID()
+}
 
 // allocateIfLarge allocates the table once the index is large enough. The caller must ensure that
 // no write transaction later than tx has started, because the changes of such a transaction would
 // not be recorded in the table.
 func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
-	if c == nil || c.current() != nil {
+	if c == nil || c.loadTable() != nil {
 		return
 	}
 	if rows, _ := tx.Tree(rowsName); c.eager || rows.Entries() >= totalRowsMin {
@@ -64,7 +66,7 @@ func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
 }
 
 // loadTable returns the table, or nil if c is nil or the index is still too small to have one.
-func (c *TotalCache) current() *totalTable {
+func (c *TotalCache) loadTable() *totalTable {
 	if c == nil {
 		return nil
 	}
@@ -108,6 +110,6 @@ func (t *totalTable) put(key []byte, txID storage.TxID, rows int) {
 
 // isUnchangedSinceTx reports whether it is certain that no transaction after txID has changed a
 // term in slot.
-func (t *totalTable) isUnchangedSinceTx(slot *totalSlot, tx storage.TxID) bool {
-	return max(t.since, storage.TxID(slot.changedTxID.Load())) <= tx
+func (t *totalTable) isUnchangedSinceTx(slot *totalSlot, txID storage.TxID) bool {
+	return max(t.since, storage.TxID(slot.changedTxID.Load())) <= txID
 }

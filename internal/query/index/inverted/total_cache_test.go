@@ -14,7 +14,7 @@ import (
 // that Writer.Detach returns, and by a flush that is rolled back. Old and new snapshots share the
 // cache, and each must see its own totals.
 func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
-	const documents, values, seed = 8300, 3, 1
+	const documents, distinctValues, seed = 8300, 3, 1
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	idx, cache := newIndex(t), inverted.EagerTotalCache()
@@ -27,14 +27,14 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	var committedValues [documents]int
 	put := func(i, value int) { idx.put(t, fmt.Sprintf("d/%04d", i), toDoc(t, map[string]int{"a": value})) }
 	for i := range committedValues {
-		committedValues[i] = i % values
+		committedValues[i] = i % distinctValues
 		put(i, committedValues[i])
 	}
 	idx.flush(t)
 
 	type snapshot struct {
 		tx     *storage.ReadTx
-		totals [values]int
+		totals [distinctValues]int
 	}
 	var snapshots []snapshot
 	defer func() {
@@ -44,7 +44,7 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	}()
 	cacheHits := 0
 	for step := range 300 {
-		i, value := random.IntN(documents), random.IntN(values)
+		i, value := random.IntN(documents), random.IntN(distinctValues)
 		put(i, value)
 		switch random.IntN(3) {
 		case 0:
@@ -70,7 +70,7 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 			snapshots = snapshots[1:]
 		}
 		for range 8 {
-			s, value := snapshots[random.IntN(len(snapshots))], random.IntN(values)
+			s, value := snapshots[random.IntN(len(snapshots))], random.IntN(distinctValues)
 			total, wasCached := searchTotal(t, s.tx, cache, value)
 			if total != s.totals[value] {
 				t.Fatalf("step %d: %d rows have the value %d in snapshot %d, want %d", step, total, value, s.tx.ID(), s.totals[value])

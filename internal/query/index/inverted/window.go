@@ -123,8 +123,8 @@ func (r *countReader) load(number uint32, rows *window) error {
 // count, the index of the row's entry equals the row's offset. Each missing count can move the
 // entry down by one, which bounds the binary search.
 func lookupCount(stored []byte, offset uint32) uint16 {
-	count := len(stored) / countBytes
-	from, to := max(0, int(offset)-(windowRows-count)), min(int(offset), count-1)
+	entries := len(stored) / countBytes
+	from, to := max(0, int(offset)-(windowRows-entries)), min(int(offset), entries-1)
 	for from < to {
 		middle := (from + to) / 2
 		if countOffset(stored[middle*countBytes:]) < offset {

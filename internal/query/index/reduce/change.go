@@ -34,8 +34,8 @@ type Change struct {
 	Group GroupID
 	// Key is the encoded group key. Unlike Group, it is the same in every index with the same
 	// definition. It is valid for as long as Result is.
-	Key []byte
-	Row jsondoc.Doc // the new result; nil if there is none
+	Key    []byte
+	Result jsondoc.Doc // the new result; nil if there is none
 	// Err is set if the group has rows but the reduce function failed. The function is retried when
 	// the group next changes.
 	Err error

@@ -113,7 +113,7 @@ func (c *checker) checkGroups() {
 		}
 		groups++
 		c.reachedEntries++
-		value, ok, err := c.view.keys.Get(lookupKey(nil, r.key))
+		value, ok, err := c.view.keys.Get(toStoredKey(nil, r.key))
 		c.yieldError(err)
 		if g, _ := decodeGroupID(value); err == nil && (!ok || g != r.group) {
 			c.report(keysTree, r.group, "its key does not lead to it")

@@ -38,7 +38,7 @@ var powersOfTen = [...]int64{
 // the fast path.
 func parseDecimal(text []byte) decimal {
 	var d decimal
-	i, digits, afterPoint := 0, 0, 0
+	i, digitCount, afterPoint := 0, 0, 0
 	if len(text) > 0 && text[0] == '-' {
 		i++
 	}
@@ -48,7 +48,7 @@ func parseDecimal(text []byte) decimal {
 		case c == '.':
 			afterPoint = 1
 		case c >= '0' && c <= '9':
-			if digits++; digits > 18 {
+			if digitCount++; digitCount > 18 {
 				return parseWide(text)
 			}
 			d.digits = 10*d.digits + int64(c-'0')

@@ -38,9 +38,9 @@ func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) 
 // function failed.
 func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed bool, err error) {
 	g := &w.groups.entries[i]
-	key := appendGroupKey(w.scratch.key[:0], g.id)
-	w.scratch.key = key
-	stored, found, err := w.store.groups.Get(key)
+	recordKey := appendGroupID(w.scratch.key[:0], g.id)
+	w.scratch.key = recordKey
+	stored, found, err := w.store.groups.Get(recordKey)
 	if err != nil {
 		return change, false, err
 	}
@@ -59,25 +59,25 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 	}
 	change = Change{Group: g.id, Key: rec.key, Err: reduceErr}
 	if !hasRows {
-		return change, len(oldResult) > 0, w.deleteGroup(key, rec.key)
+		return change, len(oldResult) > 0, w.deleteGroup(recordKey, rec.key)
 	}
 	value := appendRecord(w.scratch.value[:0], rec)
 	w.scratch.value = value
 	if !found || !bytes.Equal(value, stored) {
-		err = w.store.groups.Put(key, value)
+		err = w.store.groups.Put(recordKey, value)
 	}
 	if reduceErr == nil {
-		change.Row = rec.result
+		change.Result = rec.result
 	}
 	return change, reduceErr != nil || !bytes.Equal(oldResult, rec.result), err
 }
 
 // deleteGroup deletes a group that has no rows left. recordKey is its key in groupsTree, and
 // groupKey is the encoded value that its rows are grouped by.
-func (w *Writer) deleteGroup(recordKey, key []byte) error {
+func (w *Writer) deleteGroup(recordKey, groupKey []byte) error {
 	if _, err := w.store.groups.Delete(recordKey); err != nil {
 		return err
 	}
-	_, err := w.store.keys.Delete(lookupKey(nil, key))
+	_, err := w.store.keys.Delete(toStoredKey(nil, groupKey))
 	return err
 }

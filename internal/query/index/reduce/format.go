@@ -43,18 +43,18 @@ const (
 	keysTree      = "reduce-keys"
 	groupsTree    = "reduce-groups"
 
-	groupBytes = 8
+	groupIDBytes = 8
 )
 
 // appendGroupID appends the stored form of a group ID, which is the key of the group's record in
 // groupsTree and the value in keysTree.
-func appendGroupKey(dst []byte, g GroupID) []byte {
+func appendGroupID(dst []byte, g GroupID) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(g))
 }
 
 // appendNodeKey appends the key under which groupsTree stores a node.
 func appendNodeKey(dst []byte, g GroupID, node uint64) []byte {
-	return binary.BigEndian.AppendUint64(appendGroupKey(dst, g), node)
+	return binary.BigEndian.AppendUint64(appendGroupID(dst, g), node)
 }
 
 func appendBytes(dst, b []byte) []byte {

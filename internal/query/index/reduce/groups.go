@@ -49,7 +49,7 @@ func (g *groupTable) reset() {
 }
 
 func decodeGroupID(src []byte) (GroupID, bool) {
-	if len(src) != groupBytes {
+	if len(src) != groupIDBytes {
 		return 0, false
 	}
 	return GroupID(binary.BigEndian.Uint64(src)), true

@@ -98,7 +98,7 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 // toStoredKey returns the form in which keysTree stores a group key: the key itself, or a prefix
 // and a hash, which it appends to buf[:0]. A hashed key has keyBytesMax+1 bytes, so it cannot equal
 // a key that is stored whole.
-func lookupKey(buf, key []byte) []byte {
+func toStoredKey(buf, key []byte) []byte {
 	if len(key) <= keyBytesMax {
 		return key
 	}

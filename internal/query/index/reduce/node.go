@@ -61,7 +61,7 @@ type child struct {
 	items []item
 	// dirty is set if the node must be written. The field items then holds its new content, and is
 	// otherwise nil.
-	loaded bool
+	dirty bool
 	// shrunk is set if the batch has made the node smaller.
 	shrunk bool
 }
@@ -88,7 +88,7 @@ func (t *treeAggregator) mergeSmallChildren(level uint8, children []child) ([]ch
 // merge returns one node with the items of two adjacent nodes, and deletes the second.
 func (t *treeAggregator) merge(level uint8, a, b child) (child, error) {
 	for _, c := range [...]*child{&a, &b} {
-		if !c.loaded {
+		if !c.dirty {
 			var err error
 			if c.items, err = t.loadNode(level, c.node); err != nil {
 				return child{}, err
@@ -96,7 +96,7 @@ func (t *treeAggregator) merge(level uint8, a, b child) (child, error) {
 		}
 	}
 	a.items = slices.Concat(a.items, b.items)
-	a.loaded, a.shrunk = true, a.shrunk || b.shrunk
+	a.dirty, a.shrunk = true, a.shrunk || b.shrunk
 	return a, t.deleteNode(b.node)
 }
 
@@ -105,7 +105,7 @@ func (t *treeAggregator) merge(level uint8, a, b child) (child, error) {
 func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, error) {
 	items := make([]item, 0, len(children)+1)
 	for i, c := range children {
-		if !c.loaded {
+		if !c.dirty {
 			items = append(items, c.item)
 			continue
 		}
@@ -153,7 +153,7 @@ func splitPoint(items []item, fill bool) int {
 func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8, []item, error) {
 	for itemsSize(items) > capacity && len(items) > nodeItemsMin {
 		var err error
-		if items, err = t.writeChildren(level, []child{{items: items, loaded: true}}); err != nil {
+		if items, err = t.writeChildren(level, []child{{items: items, dirty: true}}); err != nil {
 			return 0, nil, err
 		}
 		level++
@@ -173,13 +173,13 @@ func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8
 
 // loadNode returns the items of a node. Their data is in t.memory.
 func (t *treeAggregator) loadNode(level uint8, node uint64) ([]item, error) {
-	t.key = appendNodeKey(t.key[:0], t.group, node)
-	value, ok, err := t.tree.Get(t.key)
+	t.key = appendNodeKey(t.key[:0], t.groupID, node)
+	value, ok, err := t.groupsTree.Get(t.key)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, &CorruptError{Tree: groupsTree, Group: t.group, Reason: "a node that is not there"}
+		return nil, &CorruptError{Tree: groupsTree, Group: t.groupID, Reason: "a node that is not there"}
 	}
 	return decodeItems(level, t.memory.copy(value))
 }
@@ -194,13 +194,13 @@ func (t *treeAggregator) writeNode(level uint8, node uint64, items []item) (item
 	if err != nil {
 		return item{}, err
 	}
-	t.key = appendNodeKey(t.key[:0], t.group, node)
+	t.key = appendNodeKey(t.key[:0], t.groupID, node)
 	t.value = appendItems(t.value[:0], level, items)
-	return item{number: items[0].number, node: node, data: result}, t.tree.Put(t.key, t.value)
+	return item{number: items[0].number, node: node, data: result}, t.groupsTree.Put(t.key, t.value)
 }
 
 func (t *treeAggregator) deleteNode(node uint64) error {
-	t.key = appendNodeKey(t.key[:0], t.group, node)
-	_, err := t.tree.Delete(t.key)
+	t.key = appendNodeKey(t.key[:0], t.groupID, node)
+	_, err := t.groupsTree.Delete(t.key)
 	return err
 }

@@ -120,11 +120,11 @@ func (r resultTracker) flush(t rapid.TB, env *storagetest.Env, w flusher) {
 			last = c.Group
 			before, existed := r[c.Group]
 			delete(r, c.Group)
-			if c.Row != nil {
-				r[c.Group] = string(c.Row.Text())
+			if c.Result != nil {
+				r[c.Group] = string(c.Result.Text())
 			}
-			if c.Err == nil && (!existed && c.Row == nil || existed && c.Row != nil && before == r[c.Group]) {
-				t.Errorf("group %d was reported without a change: %s", c.Group, c.Row.Text())
+			if c.Err == nil && (!existed && c.Result == nil || existed && c.Result != nil && before == r[c.Group]) {
+				t.Errorf("group %d was reported without a change: %s", c.Group, c.Result.Text())
 			}
 			return nil
 		})
@@ -142,8 +142,8 @@ func (r resultTracker) check(t rapid.TB, env *storagetest.Env, want []string) {
 		stored := resultTracker{}
 		for c, err := range v.Results(0) {
 			must(t, err)
-			if c.Row != nil {
-				stored[c.Group] = string(c.Row.Text())
+			if c.Result != nil {
+				stored[c.Group] = string(c.Result.Text())
 			}
 		}
 		if !maps.Equal(r, stored) {

@@ -40,14 +40,14 @@ type treeAggregator struct {
 	calls    int // number of calls of the function, for measurements
 
 	// The following fields belong to the group that is being finished.
-	tree      *btree.Tree
-	counters  *idCounters
-	ctx       context.Context //nolint:containedctx // the struct lives for one call
-	group     GroupID
-	key       []byte
-	value     []byte
-	memory    arena // holds copies of items, because their pages may change
-	reduceErr error // the first error of the function
+	groupsTree *btree.Tree
+	counters   *idCounters
+	ctx        context.Context //nolint:containedctx // the struct lives for one call
+	groupID    GroupID
+	key        []byte
+	value      []byte
+	memory     arena // holds copies of items, because their pages may change
+	reduceErr  error // the first error of the function
 }
 
 // rowChange replaces the row of one document in a group. group is an index in Writer.groups, and
@@ -62,7 +62,7 @@ func (*treeAggregator) needsOldData() bool { return false }
 
 func (t *treeAggregator) reset() {
 	t.changes, t.sorted, t.state, t.value = resetSlice(t.changes), false, resetSlice(t.state), resetSlice(t.value)
-	t.tree, t.counters, t.ctx, t.reduceErr = nil, nil, nil, nil
+	t.groupsTree, t.counters, t.ctx, t.reduceErr = nil, nil, nil, nil
 	t.memory.reset()
 }
 
@@ -89,7 +89,7 @@ func (t *treeAggregator) groupChanges(group int) []rowChange {
 // items of the root are unchanged, it calls the function only if the group has no result because an
 // earlier call failed.
 func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error) {
-	t.tree, t.counters, t.ctx, t.group, t.reduceErr = s.groups, &s.counters, ctx, id, nil
+	t.groupsTree, t.counters, t.ctx, t.groupID, t.reduceErr = s.groups, &s.counters, ctx, id, nil
 	t.memory.reset()
 	level, oldItems := uint8(0), []item(nil)
 	if len(r.state) > 0 {
@@ -160,7 +160,7 @@ func (t *treeAggregator) applyToChild(level uint8, it item, changes []rowChange)
 	if err != nil || itemsEqual(oldItems, items) && len(it.data) > 0 {
 		return child{item: it}, err
 	}
-	return child{item: it, items: items, loaded: true, shrunk: itemsSize(items) < itemsSize(oldItems)}, nil
+	return child{item: it, items: items, dirty: true, shrunk: itemsSize(items) < itemsSize(oldItems)}, nil
 }
 
 // mergeRows applies changes to rows. Both must be ordered by document number.

@@ -124,7 +124,7 @@ func (in *Inspector) PathToGroup(key []jsondoc.Value, itemNumber uint64) (treePa
 	for _, v := range key {
 		k = AppendKey(k, v)
 	}
-	value, ok, err := in.View.keys.Get(lookupKey(nil, k))
+	value, ok, err := in.View.keys.Get(toStoredKey(nil, k))
 	if err != nil || !ok {
 		return treePath, false, err
 	}
@@ -172,7 +172,7 @@ func keyText(key []byte) (text []byte, err error) {
 // buildPath returns the path from the root of a group to the leaf for documentNumber, or only the
 // root if documentNumber is 0.
 func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath TreePath, ok bool, err error) {
-	value, ok, err := in.View.groups.Get(appendGroupKey(nil, group))
+	value, ok, err := in.View.groups.Get(appendGroupID(nil, group))
 	if err != nil || !ok {
 		return treePath, false, err
 	}

@@ -31,8 +31,8 @@ func (v View) DocumentCount() int { return int(v.documents.Entries()) }
 // Result returns the result of a group, or false if there is none. The error is a *CorruptError or
 // a storage error.
 func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
-	var key [groupBytes]byte
-	value, ok, err := v.groups.Get(appendGroupKey(key[:0], g))
+	var key [groupIDBytes]byte
+	value, ok, err := v.groups.Get(appendGroupID(key[:0], g))
 	if err != nil || !ok || g == 0 {
 		return nil, false, err
 	}
@@ -44,9 +44,9 @@ func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
 // order. The function is not safe for concurrent use.
 func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
-	var key [groupBytes]byte
+	var key [groupIDBytes]byte
 	return func(g GroupID) (jsondoc.Doc, bool, error) {
-		want := appendGroupKey(key[:0], g)
+		want := appendGroupID(key[:0], g)
 		if !cursor.Valid() || !cursor.Next() || !bytes.Equal(cursor.Key(), want) {
 			if !cursor.Seek(want) || !bytes.Equal(cursor.Key(), want) {
 				return nil, false, cursor.Err()
@@ -63,7 +63,7 @@ func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 func (v View) Results(after GroupID) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for r, err := range v.records(after) {
-			if !yield(Change{Group: r.group, Row: r.result}, err) {
+			if !yield(Change{Group: r.group, Result: r.result}, err) {
 				return
 			}
 		}
@@ -82,8 +82,8 @@ type groupRecord struct {
 func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
 	return func(yield func(groupRecord, error) bool) {
 		cursor := v.groups.Cursor()
-		var key [groupBytes]byte
-		for cursor.Seek(appendGroupKey(key[:0], after+1)) {
+		var key [groupIDBytes]byte
+		for cursor.Seek(appendGroupID(key[:0], after+1)) {
 			group, ok := decodeGroupID(cursor.Key())
 			if !ok {
 				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Reason: "nodes of a group that is not there"})

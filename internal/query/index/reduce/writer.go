@@ -127,7 +127,7 @@ func (w *Writer) openTrees(tx *storage.WriteTx) (err error) {
 }
 
 // idCountersKey is the key of the idCounters in groupsTree: the group ID 0, which no group has.
-var idCountersKey [groupBytes]byte
+var idCountersKey [groupIDBytes]byte
 
 // sortDocuments sorts the buffered documents by ID, and keeps only the last put or delete for each
 // ID.
@@ -165,7 +165,7 @@ func (w *Writer) assignGroupIDs() error {
 
 func (w *Writer) assignGroupID(i int) error {
 	g := &w.groups.entries[i]
-	key := lookupKey(w.scratch.key, g.key)
+	key := toStoredKey(w.scratch.key, g.key)
 	value, ok, err := w.store.keys.Get(key)
 	if err != nil {
 		return err
@@ -177,7 +177,7 @@ func (w *Writer) assignGroupID(i int) error {
 	} else {
 		w.store.counters.group++
 		g.id = GroupID(w.store.counters.group)
-		if err := w.store.keys.Put(key, appendGroupKey(nil, g.id)); err != nil {
+		if err := w.store.keys.Put(key, appendGroupID(nil, g.id)); err != nil {
 			return err
 		}
 	}

@@ -85,7 +85,7 @@ func TestRound_AppliesEachMode(t *testing.T) {
 	wantRoundedByMode("7", 2, "7", "7", "7", "7", "7")
 }
 
-func TestParse_AcceptsRepresentableNumbers(t *testing.T) {
+func TestParse_AcceptsOnlyRepresentableNumbers(t *testing.T) {
 	wantParsed := func(text, want string) {
 		t.Helper()
 		got := "refused"

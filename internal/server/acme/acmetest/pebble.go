@@ -83,9 +83,9 @@ func Start(tb testing.TB) *Pebble {
 	settings := fmt.Sprintf(`{"pebble":{"listenAddress":%q,"managementListenAddress":%q,"certificate":%[3]q,"privateKey":%[3]q,"httpPort":%s,"tlsPort":%s,"keyAlgorithm":"ecdsa",
 		"caaIdentities":["pebble.test"],"domainBlocklist":["blocked.test"],"profiles":{"6":{"validityPeriod":518400},"45":{"validityPeriod":3888000},"90":{"validityPeriod":7776000}}}}`,
 		addrs[0], addrs[1], p.writeFile("own.pem", text), port(addrs[4]), port(addrs[5]))
-	p.run("pebble-challtestsrv", "-management", addrs[3], "-dnsserver", addrs[2], "-http01", "", "-https01", "",
+	p.startProgram("pebble-challtestsrv", "-management", addrs[3], "-dnsserver", addrs[2], "-http01", "", "-https01", "",
 		"-tlsalpn01", "", "-doh", "", "-defaultIPv6", "")
-	p.run("pebble", "-strict", "-config", p.writeFile("pebble.json", []byte(settings)), "-dnsserver", addrs[2])
+	p.startProgram("pebble", "-strict", "-config", p.writeFile("pebble.json", []byte(settings)), "-dnsserver", addrs[2])
 	for _, address := range addrs[:4] {
 		Await(tb, address, func() bool {
 			conn, err := new(net.Dialer).DialContext(tb.Context(), "tcp", address)
@@ -167,7 +167,7 @@ func (p *Pebble) send(method, url string, body any) []byte {
 
 // startProgram starts one of Pebble's programs, which runs until the test ends. Its output goes to
 // the file <name>.log.
-func (p *Pebble) run(name string, args ...string) {
+func (p *Pebble) startProgram(name string, args ...string) {
 	log, err := os.Create(filepath.Join(p.dir, name+".log"))
 	must(p.tb, err)
 	cmd := exec.CommandContext(p.tb.Context(), filepath.Join(os.Getenv("ROOKERY_PEBBLE"), name), args...)

@@ -65,7 +65,7 @@ func (r Response) WantError(t testing.TB, class, substring string) {
 
 // DatabaseRecordETag returns the etag of the database record in the body, quoted for a header. It
 // takes the first property named Etag.
-func (r Response) RecordETag(t *testing.T) string {
+func (r Response) DatabaseRecordETag(t *testing.T) string {
 	t.Helper()
 	_, rest, _ := strings.Cut(r.Body, `"Etag":`)
 	digits, _, _ := strings.Cut(rest, ",")

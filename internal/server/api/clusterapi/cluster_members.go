@@ -139,7 +139,7 @@ func (h *handler) changeNodeURL(r *web.Request) error {
 	if tag == "" || nodeURL == "" {
 		return &web.InvalidError{What: "parameters nodeTag and url", Want: "the tag of a node and the new URL of its HTTP API"}
 	}
-	result, err := h.membership.MoveNode(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
+	result, err := h.membership.UpdateNodeURL(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
 	return h.writeMemberResult(r, result, err)
 }
 

@@ -181,19 +181,19 @@ func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) cluste
 
 // lagReason explains why the replica that link leads to lags behind the replica on the node source.
 // It returns "" if the target is up to date, or if nothing is known to be wrong with the link.
-func lagReason(overview *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, link gossip.Link) string {
-	to, _ := overview.Node(link.To)
+func lagReason(overview *monitor.ClusterOverview, d *state.Database, source monitor.NodeOverview, link gossip.Link) string {
+	target, _ := overview.Node(link.To)
 	switch {
-	case !from.Responsive:
-		return fmt.Sprintf("Node %s does not respond.", from.Tag)
-	case !to.Responsive:
-		return fmt.Sprintf("Node %s does not respond.", to.Tag)
+	case !source.Responsive:
+		return fmt.Sprintf("Node %s does not respond.", source.Tag)
+	case !target.Responsive:
+		return fmt.Sprintf("Node %s does not respond.", target.Tag)
 	case link.Items == 0 && !link.IsDown:
 		return ""
 	}
-	for _, p := range to.Record.Problems {
+	for _, p := range target.Record.Problems {
 		if p.Database == d.Name && !p.IsBackupProblem() || p.Database == "" && p.Kind == gossip.SlowDisk {
-			return fmt.Sprintf("Node %s: %s", to.Tag, p.Text)
+			return fmt.Sprintf("Node %s: %s", target.Tag, p.Text)
 		}
 	}
 	if link.Error == "" && slices.Contains(d.Topology.Promotables, link.To) {

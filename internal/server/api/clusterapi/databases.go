@@ -181,9 +181,9 @@ func (h *handler) checkRecord(r *web.Request, req dbrecord.Request) (dbrecord.Re
 	}
 	req.Config = h.server.Config()
 	req.CheckPolicy = func(property string, value []byte) error {
-		for file, field := range dbdef.PolicyFields {
-			if field == property {
-				_, err := dbdef.CheckPolicy(h.env, file, value)
+		for policyName, policyProperty := range dbdef.PolicyFields {
+			if policyProperty == property {
+				_, err := dbdef.CheckPolicy(h.env, policyName, value)
 				return err
 			}
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	eventsPageSize = 100
+	eventsPageSizeDefault = 100
 	// statusEventsMax is the maximum number of events included in the cluster status.
 	statusEventsMax = 200
 )
@@ -53,7 +53,7 @@ func (h *handler) getEvents(r *web.Request) error {
 }
 
 func readEventQuery(r *web.Request) (eventlog.Query, error) {
-	size, err1 := r.IntParam("pageSize", eventsPageSize)
+	size, err1 := r.IntParam("pageSize", eventsPageSizeDefault)
 	before, err2 := r.IntParam("before", 0)
 	after, err3 := r.IntParam("after", 0)
 	q := eventlog.Query{

@@ -48,10 +48,10 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 // empty, default or disabled values for unsupported features and for "Novel", a property that the
 // server does not know. The second record, and the settings after it, are accepted with a warning
 // for each part that has no effect.
-func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
+func TestPutDatabase_WarnsOnlyAboutPartsWithoutEffect(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const defaults = `{"Disabled":true,"Sharding":{"Shards":{},"BucketRanges":[]},"SchemaValidation":{"Disabled":false,"ValidatorsPerCollection":{}},
+	const harmlessRecord = `{"Disabled":true,"Sharding":{"Shards":{},"BucketRanges":[]},"SchemaValidation":{"Disabled":false,"ValidatorsPerCollection":{}},
 		"DataArchival":{"Disabled":true,"ArchiveFrequencyInSec":60},"RemoteAttachments":null,"Studio":{"Disabled":false,"Environment":"None"},
 		"Integrations":{"PostgreSql":null},"AiAgents":[],"SqlEtls":[],"UnusedDatabaseIds":[],"DatabaseState":"Normal","Novel":{},
 		"DeletionInProgress":{"A":"No"},"EtagForBackup":0,"Expiration":{"Disabled":false,"DeleteFrequencyInSec":60,"Novel":false},
@@ -65,7 +65,7 @@ func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
 			"R":{"Name":"R","Maps":["from d in docs.A select new { d.x }"],"OutputReduceToCollection":"B",
 				"Reduce":"from r in results group r by r.x into g select new { x = g.Key }"}},
 		"Topology":{"Members":[],"ReplicationFactor":1},"Settings":{"patching.maxStepsForScript":"5"}}`
-	if got := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=defaults", defaults).Body; strings.Contains(got, "Warnings") {
+	if got := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=defaults", harmlessRecord).Body; strings.Contains(got, "Warnings") {
 		t.Errorf("got %s, want no warnings", got)
 	}
 

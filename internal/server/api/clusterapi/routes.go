@@ -45,13 +45,13 @@ func Routes(env *web.Env, stop func()) []web.Route {
 	}
 	return slices.Concat(
 		h.nodeRoutes(),
-		h.databaseAdminRoutes(),
+		h.serverWideDatabaseRoutes(),
 		h.operationRoutes(),
-		h.databaseRoutes(),
+		h.perDatabaseRoutes(),
 	)
 }
 
-func (h *handler) databaseAdminRoutes() []web.Route {
+func (h *handler) serverWideDatabaseRoutes() []web.Route {
 	return web.InGroup("Server-wide database management", []web.Route{
 		{
 			Method: "GET", Path: "/databases", Permission: access.AnyUser,
@@ -221,7 +221,7 @@ func (h *handler) operationRoutes() []web.Route {
 	})
 }
 
-func (h *handler) databaseRoutes() []web.Route {
+func (h *handler) perDatabaseRoutes() []web.Route {
 	return web.InGroup("Database management", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/healthcheck", Permission: access.ReadDatabase,

@@ -125,14 +125,14 @@ func writeDeleteResult(r *web.Response, id string, existed bool, changeVector st
 }
 
 // writeVersion appends the change vector, modification time and flags of a written document.
-func writeVersion(r *web.Response, w *database.PutResult) {
+func writeVersion(r *web.Response, written *database.PutResult) {
 	r.Str(`,"@change-vector":`)
-	r.Quote(w.ChangeVector)
+	r.Quote(written.ChangeVector)
 	r.Str(`,"@last-modified":"`)
-	r.Buf = timestamp.Append(r.Buf, w.LastModified)
+	r.Buf = timestamp.Append(r.Buf, written.LastModified)
 	r.Str(`"`)
-	if w.Flags != 0 {
+	if written.Flags != 0 {
 		r.Str(`,"@flags":`)
-		r.Quote(w.Flags.String())
+		r.Quote(written.Flags.String())
 	}
 }

@@ -87,7 +87,7 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 
 // The response is sent when the array ends or a command fails, even though the client keeps its
 // request open. The server later closes the connection if the client stays idle.
-func TestBulkInsert_RespondsAtEndOfArray(t *testing.T) {
+func TestBulkInsert_RespondsWhileRequestIsStillOpen(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)

@@ -45,7 +45,7 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 		membership: h.membership, timeout: cmp.Or(timeout, replicasWaitDefault),
 		failOnTimeout: failOnTimeout || !r.Params.Has("throwOnTimeoutInWaitForReplicas"),
 	}
-	others, err := h.membership.OtherMembers(r.HTTP.Context(), r.DB.Name())
+	others, err := h.membership.CountOtherMembers(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return w, err
 	}

@@ -14,19 +14,19 @@ import (
 // getChanges serves the changes WebSocket, on which a client subscribes to changes and receives
 // notifications.
 func (h *handler) getChanges(r *web.Request) error {
-	feed := changesFeed{
+	socket := changesSocket{
 		handler: h,
 		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
 		message: web.Request{Response: &web.Response{}, Header: r.Header, Caller: r.Caller},
 	}
-	return h.env.ServeWebSocket(r, feed.listen, feed.run)
+	return h.env.ServeWebSocket(r, socket.listen, socket.run)
 }
 
 // changesSocket is the WebSocket connection of one client that watches a database. Its field
 // subscription records what the client watches, and queues the notifications for it; it is
 // unrelated to subscription tasks. The goroutine that causes a change adds the notification to that
 // queue, and run sends it.
-type changesFeed struct {
+type changesSocket struct {
 	handler      *handler
 	db           *database.DB
 	operations   *operation.Registry
@@ -50,7 +50,7 @@ const capabilitiesMessage = `[{"TopologyChange":true,"AggressiveCachingChange":t
 // The confirmation of a watch command is queued like a notification, and run starts sending only
 // after it has registered the subscription with the database. The client therefore misses no change
 // after a confirmation.
-func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
+func (f *changesSocket) run(ctx context.Context, conn *websocket.Conn) {
 	if web.WriteMessage(ctx, conn, []byte(capabilitiesMessage), f.timing) != nil {
 		return // the client has disconnected
 	}
@@ -66,7 +66,7 @@ func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 
 // sendPending sends all queued changes. If the client was too slow and changes were lost, it
 // returns an error that closes the socket with that reason.
-func (f *changesFeed) sendPending(send web.SendFunc) error {
+func (f *changesSocket) sendPending(send web.SendFunc) error {
 	for {
 		list, err := f.subscription.Take(f.pending)
 		if err != nil {
@@ -83,7 +83,7 @@ func (f *changesFeed) sendPending(send web.SendFunc) error {
 }
 
 // sendChanges sends list, split into messages of about changesMessageBytes.
-func (f *changesFeed) sendChanges(send web.SendFunc, list []changes.Change) error {
+func (f *changesSocket) sendChanges(send web.SendFunc, list []changes.Change) error {
 	f.message.Reset()
 	for _, c := range list {
 		if err := f.appendChange(c); err != nil {
@@ -99,7 +99,7 @@ func (f *changesFeed) sendChanges(send web.SendFunc, list []changes.Change) erro
 }
 
 // flush sends the current message, unless it is empty.
-func (f *changesFeed) flush(send web.SendFunc) error {
+func (f *changesSocket) flush(send web.SendFunc) error {
 	if len(f.message.Buf) == 0 {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (f *changesFeed) flush(send web.SendFunc) error {
 }
 
 // sendProgress sends the state of each running operation that the client watches.
-func (f *changesFeed) sendProgress(send web.SendFunc) error {
+func (f *changesSocket) sendProgress(send web.SendFunc) error {
 	if !f.subscription.WatchesOperations() {
 		return nil
 	}

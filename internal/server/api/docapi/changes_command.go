@@ -14,7 +14,7 @@ import (
 // listen runs the client's commands until the client disconnects or sends an invalid command. An
 // invalid command closes the connection with a reason. It does not produce a message of type Error,
 // which would crash a Node.js process that does not handle such messages.
-func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
+func (f *changesSocket) listen(ctx context.Context, conn *websocket.Conn) error {
 	conn.SetReadLimit(commandBytesMax)
 	for {
 		kind, text, err := conn.Read(ctx)

@@ -11,7 +11,7 @@ import (
 
 // appendChange appends one change to the current message. A message is a JSON array, which flush
 // closes.
-func (f *changesFeed) appendChange(c changes.Change) error {
+func (f *changesSocket) appendChange(c changes.Change) error {
 	switch c := c.(type) {
 	case changes.Document:
 		f.appendDocument(c)
@@ -41,7 +41,7 @@ func (f *changesFeed) appendChange(c changes.Change) error {
 }
 
 // beginElement starts a new array element with text.
-func (f *changesFeed) beginElement(text string) {
+func (f *changesSocket) beginElement(text string) {
 	if len(f.message.Buf) == 0 {
 		f.message.Str(`[`)
 	} else {
@@ -51,12 +51,12 @@ func (f *changesFeed) beginElement(text string) {
 }
 
 // appendStringField appends prefix, which is literal JSON such as `,"Name":`, and the quoted value.
-func (f *changesFeed) appendStringField(prefix, value string) {
+func (f *changesSocket) appendStringField(prefix, value string) {
 	f.message.Str(prefix)
 	f.message.Quote(value)
 }
 
-func (f *changesFeed) appendDocument(c changes.Document) {
+func (f *changesSocket) appendDocument(c changes.Document) {
 	f.beginElement(`{"Type":"DocumentChange","Value":{"Type":`)
 	f.message.Quote(string(c.Type))
 	f.appendStringField(`,"Id":`, c.ID)
@@ -65,7 +65,7 @@ func (f *changesFeed) appendDocument(c changes.Document) {
 	f.message.Str(`}}`)
 }
 
-func (f *changesFeed) appendCounter(c changes.Counter) {
+func (f *changesSocket) appendCounter(c changes.Counter) {
 	f.beginElement(`{"Type":"CounterChange","Value":{"Type":`)
 	f.message.Quote(string(c.Type))
 	f.appendStringField(`,"Name":`, c.Name)
@@ -73,7 +73,7 @@ func (f *changesFeed) appendCounter(c changes.Counter) {
 	f.appendDocumentFields(c.DocumentID, c.Collection, c.ChangeVector)
 }
 
-func (f *changesFeed) appendTimeSeries(c changes.TimeSeries) {
+func (f *changesSocket) appendTimeSeries(c changes.TimeSeries) {
 	f.beginElement(`{"Type":"TimeSeriesChange","Value":{"Type":`)
 	f.message.Quote(string(c.Type))
 	f.appendStringField(`,"Name":`, c.Name)
@@ -86,7 +86,7 @@ func (f *changesFeed) appendTimeSeries(c changes.TimeSeries) {
 
 // appendDocumentFields appends the properties that identify the document of a counter or time
 // series change, and closes the element.
-func (f *changesFeed) appendDocumentFields(id, collection, changeVector string) {
+func (f *changesSocket) appendDocumentFields(id, collection, changeVector string) {
 	f.appendStringField(`,"DocumentId":`, id)
 	f.appendStringField(`,"CollectionName":`, collection)
 	f.appendStringField(`,"ChangeVector":`, changeVector)
@@ -94,7 +94,7 @@ func (f *changesFeed) appendDocumentFields(id, collection, changeVector string) 
 }
 
 // appendBound appends one end of a time range, or null if t is zero.
-func (f *changesFeed) appendBound(t time.Time) {
+func (f *changesSocket) appendBound(t time.Time) {
 	if t.IsZero() {
 		f.message.Str(`null`)
 		return
@@ -105,7 +105,7 @@ func (f *changesFeed) appendBound(t time.Time) {
 }
 
 // appendOperation appends the state of an operation, if the caller may see it.
-func (f *changesFeed) appendOperation(s operation.Status) error {
+func (f *changesSocket) appendOperation(s operation.Status) error {
 	if !f.message.CanSeeOperation(s) {
 		return nil
 	}

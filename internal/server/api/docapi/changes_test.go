@@ -97,8 +97,8 @@ func (m notification) String() string {
 	case "Confirm":
 		return fmt.Sprintf("Confirm %d", m.CommandId)
 	case "DocumentChange":
-		number, _, _ := strings.Cut(m.Value.ChangeVector, "-")
-		return fmt.Sprintf("%s %s of %s at %s", m.Value.Type, m.Value.Id, m.Value.CollectionName, number)
+		tagAndEtag, _, _ := strings.Cut(m.Value.ChangeVector, "-")
+		return fmt.Sprintf("%s %s of %s at %s", m.Value.Type, m.Value.Id, m.Value.CollectionName, tagAndEtag)
 	case "IndexChange":
 		return fmt.Sprintf("%s %s", m.Value.Type, m.Value.Name)
 	case "OperationStatusChange":

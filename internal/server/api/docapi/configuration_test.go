@@ -38,7 +38,7 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 	n.Want(http.StatusOK, "GET", db+"/admin/record", "").WantField(t, "1", "Settings", "Odd")
 }
 
-func TestAttachments_ReadByPostAndDelete(t *testing.T) {
+func TestAttachments_CanBeReadWithPostAndThenDeleted(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const path = "/databases/db1/attachments?id=a&name=n"

@@ -17,12 +17,12 @@ func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=Users/1", `{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users"}}`)
-	checkPatch := func(id, body, status, want string) apitest.Response {
+	checkPatch := func(id, body, wantStatus, wantDocumentPrefix string) apitest.Response {
 		t.Helper()
 		resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id="+id, body)
-		resp.WantField(t, status, "Status")
-		if _, text, _ := strings.Cut(resp.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, want) {
-			t.Errorf("%s: got %s, want %s", body, text, want)
+		resp.WantField(t, wantStatus, "Status")
+		if _, text, _ := strings.Cut(resp.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, wantDocumentPrefix) {
+			t.Errorf("%s: got %s, want %s", body, text, wantDocumentPrefix)
 		}
 		return resp
 	}

@@ -131,8 +131,8 @@ func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 
 // writeCell appends one value, preceded by a comma unless cellIndex is 0. A long string is
 // truncated, and a long object or array is replaced with null.
-func (p *previewTable) writeCell(r *web.Response, i int, path string, value jsondoc.Value) {
-	r.Comma(i)
+func (p *previewTable) writeCell(r *web.Response, cellIndex int, path string, value jsondoc.Value) {
+	r.Comma(cellIndex)
 	r.Quote(path)
 	r.Str(`:`)
 	switch {

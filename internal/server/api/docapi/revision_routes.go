@@ -35,7 +35,7 @@ func (h *handler) revisionRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/revisions/count", Permission: access.ReadDatabase,
 			Handler:   h.getRevisionCount,
 			Summary:   "Counts the revisions of a document.",
-			Query:     []openapi.Param{documentIDParam},
+			Query:     []openapi.Param{idParam},
 			Headers:   []string{"Rookery-Snapshot"},
 			Responses: []string{"200 {RevisionsCount: int}"},
 		},

@@ -39,8 +39,8 @@ func Routes(env *web.Env) []web.Route {
 		bulkKinds:  newBulkKinds(),
 	}
 	return slices.Concat(
-		h.databaseAdminRoutes(),
-		h.databaseRoutes(),
+		h.conflictSolverRoutes(),
+		h.collectionRoutes(),
 		h.documentRoutes(),
 		h.snapshotRoutes(),
 		h.attachmentRoutes(),
@@ -54,12 +54,12 @@ func Routes(env *web.Env) []web.Route {
 // Descriptions of query parameters that several routes share. The document ID is called id in some
 // routes and docId in others. A "!" marks a required parameter.
 var (
-	documentIDParam = openapi.Param{"id!", "string", "the document ID"}
+	idParam         = openapi.Param{"id!", "string", "the document ID"}
 	docIDParam      = openapi.Param{"docId!", "string", "the document ID"}
 	collectionParam = openapi.Param{"collection", "string", "the name of a collection; all documents without it"}
 )
 
-func (h *handler) databaseAdminRoutes() []web.Route {
+func (h *handler) conflictSolverRoutes() []web.Route {
 	return web.InGroup("Server-wide database management", []web.Route{
 		{
 			Method: "POST", Path: "/admin/replication/conflicts/solver", Permission: access.Operate,
@@ -72,7 +72,7 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 	})
 }
 
-func (h *handler) databaseRoutes() []web.Route {
+func (h *handler) collectionRoutes() []web.Route {
 	return web.InGroup("Database management", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/collections/schema", Permission: access.ReadDatabase,
@@ -166,7 +166,7 @@ func (h *handler) documentRoutes() []web.Route {
 			Method: "HEAD", Path: "/databases/{db}/docs", Permission: access.ReadDatabase,
 			Handler:   h.headDocument,
 			Summary:   "Returns the change vector of a document in the ETag header, or 404 if the document does not exist.",
-			Query:     []openapi.Param{documentIDParam},
+			Query:     []openapi.Param{idParam},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Responses: []string{"200", "304", "404"},
 		},
@@ -185,7 +185,7 @@ func (h *handler) documentRoutes() []web.Route {
 			Method: "DELETE", Path: "/databases/{db}/docs", Permission: access.WriteDatabase,
 			Handler:   h.deleteDocument,
 			Summary:   "Deletes a document. Succeeds even if the document does not exist.",
-			Query:     []openapi.Param{documentIDParam},
+			Query:     []openapi.Param{idParam},
 			Headers:   []string{"If-Match"},
 			Responses: []string{"204"},
 		},
@@ -194,7 +194,7 @@ func (h *handler) documentRoutes() []web.Route {
 			Handler: h.patchDocument,
 			Summary: "Patches a document with a script or with JSON Patch (RFC 6902).",
 			Query: []openapi.Param{
-				documentIDParam,
+				idParam,
 				{
 					"skipPatchIfChangeVectorMismatch", "bool",
 					"return the status Skipped instead of an error if the change vector does not match If-Match",

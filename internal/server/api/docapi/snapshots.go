@@ -64,7 +64,7 @@ func requireSnapshot(r *web.Request) error {
 
 // leaseDuration reads the requested lifetime of a snapshot.
 func leaseDuration(r *web.Request) (time.Duration, error) {
-	secondsMax := int(database.LeaseMax / time.Second)
+	secondsMax := int(database.LeaseDurationMax / time.Second)
 	seconds, err := r.IntParam("seconds", leaseSecondsDefault)
 	if err == nil && (seconds < 1 || seconds > secondsMax) {
 		err = &web.InvalidError{What: "parameter seconds", Value: strconv.Itoa(seconds), Want: "1 to " + strconv.Itoa(secondsMax)}

@@ -145,7 +145,7 @@ type seriesQuery struct {
 	perNode bool
 	// whether to include the series' own document, and the documents whose IDs are tags of the
 	// entries
-	withDocument, withTags bool
+	withDocument, withTaggedDocuments bool
 }
 
 func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
@@ -159,7 +159,7 @@ func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
 		return q, err
 	}
 	q.paged = q.start > 0 || q.remaining < math.MaxInt32
-	for name, flag := range map[string]*bool{"full": &q.perNode, "includeDocument": &q.withDocument, "includeTags": &q.withTags} {
+	for name, flag := range map[string]*bool{"full": &q.perNode, "includeDocument": &q.withDocument, "includeTags": &q.withTaggedDocuments} {
 		if *flag, err = r.BoolParam(name); err != nil {
 			return q, err
 		}

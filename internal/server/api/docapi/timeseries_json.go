@@ -70,7 +70,7 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 	q.start -= skipped
 	q.remaining -= w.count
 	r.Buf = bundle.AppendSeriesRange(r.Buf, rng.from, rng.to, total)
-	if q.withDocument || q.withTags {
+	if q.withDocument || q.withTaggedDocuments {
 		r.Str(`,"Includes":`)
 		if err := w.writeIncludes(tx); err != nil {
 			return err
@@ -170,7 +170,7 @@ func (w *seriesWriter) writeEntry(e timeseries.Entry, nodes map[string][]float64
 	}
 	w.count++
 	w.lastWritten = e.At
-	if e.Tag != "" && w.query.withTags {
+	if e.Tag != "" && w.query.withTaggedDocuments {
 		w.tags[e.Tag] = true
 	}
 	w.Str(`{`)

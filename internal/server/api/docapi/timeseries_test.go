@@ -95,19 +95,19 @@ func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 		}
 	}
 	const (
-		HR          = "?docId=users/1&name=HR"
+		HRQuery     = "?docId=users/1&name=HR"
 		middleEntry = `{"Entries":[{"Timestamp":"2024-01-01T00:01:00.0000000Z","Tag":null,"Values":[1],"IsRollup":false}],`
 	)
-	wantBody(HR+"&start=1&pageSize=1", middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
-	wantBody(HR+"&start=1&to=2024-01-01T00:01:30Z", middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
+	wantBody(HRQuery+"&start=1&pageSize=1", middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
+	wantBody(HRQuery+"&start=1&to=2024-01-01T00:01:30Z", middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
 	// Pages that start beyond the last entry.
-	wantBody(HR+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
+	wantBody(HRQuery+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
 	wantBody("?docId=users/1&name=INC:a&start=20", `{"Entries":[],"From":"2024-01-01T00:01:00.0010000Z","To":null,"TotalResults":1}`)
 	// Pages of size zero.
-	wantBody(HR+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
-	wantBody(HR+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
-	wantBody("/ranges"+HR+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
-	wantBody("/ranges"+HR+"&from=2024-01-01T00:01:00Z&to=2024-01-01T00:01:00Z&name=HR&pageSize=1",
+	wantBody(HRQuery+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
+	wantBody(HRQuery+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
+	wantBody("/ranges"+HRQuery+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
+	wantBody("/ranges"+HRQuery+"&from=2024-01-01T00:01:00Z&to=2024-01-01T00:01:00Z&name=HR&pageSize=1",
 		`{"Id":"users/1","Values":{"HR":[`+middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":1}]}}`)
 }
 

@@ -61,12 +61,12 @@ func writeEnvironmentIO(r *web.Request, env database.Environment, limit int) err
 	r.Str(`,"Slow":`)
 	writeIOEvents(r.Response, env.IO.Slow())
 	r.Str(`,"Files":[`)
-	for i, file := range groupByFile(events) {
+	for i, fileEvents := range groupByFile(events) {
 		r.Comma(i)
 		r.Str(`{"File":`)
-		r.Quote(file[0].File)
+		r.Quote(fileEvents[0].File)
 		r.Str(`,"Recent":`)
-		writeIOEvents(r.Response, file)
+		writeIOEvents(r.Response, fileEvents)
 		r.Str(`}`)
 		if err := r.FlushIfFull(); err != nil {
 			return err

@@ -59,9 +59,9 @@ func TestIOMetrics_MatchRecorder(t *testing.T) {
 	if listed < int(last) || last < 20 || journalEventType != "JournalWrite" {
 		t.Errorf("%d of %v events are listed and the journal's event has type %v, want all of at least 20 events and JournalWrite: %s", listed, last, journalEventType, resp.Body)
 	}
-	firstPage := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
-	if got, _ := firstPage.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(firstPage.Body) > len(resp.Body)-1000 {
-		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, firstPage.Body)
+	newestOnly := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
+	if got, _ := newestOnly.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(newestOnly.Body) > len(resp.Body)-1000 {
+		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, newestOnly.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?format=png", "").WantError(t, "BadRequestException", "json or file")
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?pageSize=x", "")

@@ -174,7 +174,7 @@ type processSampleMetrics struct {
 }
 
 // getProcessHistory returns the CPU and memory usage of the process over the last 30 minutes.
-func (h *handler) getStatsHistory(r *web.Request) error {
+func (h *handler) getProcessHistory(r *web.Request) error {
 	history := struct{ Results []processSampleMetrics }{[]processSampleMetrics{}}
 	var prev monitor.CPUTimes
 	for i, m := range h.monitor.ProcessSamples() {
@@ -213,13 +213,13 @@ func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
 	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
 	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.received-prev.received)/seconds, float64(cur.sent-prev.sent)/seconds
-	var n uint64
+	var timedCount uint64
 	for i := range cur.histogram {
 		cur.histogram[i] -= prev.histogram[i]
-		n += cur.histogram[i]
+		timedCount += cur.histogram[i]
 	}
-	if n > 0 {
-		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(n)
+	if timedCount > 0 {
+		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(timedCount)
 	}
 	metrics.P50 = web.Milliseconds(cur.histogram.Quantile(0.5))
 	metrics.P95 = web.Milliseconds(cur.histogram.Quantile(0.95))

@@ -16,7 +16,7 @@ import (
 func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	nextMessage, nextOtherMessage := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
+	nextMessage, nextMessageOfOtherDB := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
 	stalled := n.OpenStalledSocket("/admin/traffic-watch")
 	defer func() { _ = stalled.Close() }()
 	waitForWatchers(n, 3)
@@ -42,7 +42,7 @@ func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=other", `{"DatabaseName":"other"}`)
 	n.Want(http.StatusOK, "GET", "/databases/other/docs", "")
-	if got := apitest.ReadUntil(nextOtherMessage, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
+	if got := apitest.ReadUntil(nextMessageOfOtherDB, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
 		t.Errorf("traffic of the database other = %s, want only its own requests", got)
 	}
 }

@@ -77,9 +77,9 @@ func (h *handler) getTransactionInfo(r *web.Request) error {
 	for i, holder := range r.DB.Holders() {
 		r.Comma(i)
 		r.Str(`{"Request":`)
-		r.Quote(holder.What)
+		r.Quote(holder.Description)
 		writeTime(r.Response, `,"Since":`, holder.Since)
-		r.IntField(`,"TransactionId":`, int64(holder.State))
+		r.IntField(`,"TransactionId":`, int64(holder.TxID))
 		r.IntField(`,"HeldBytes":`, holder.HeldBytes)
 		r.Str(`}`)
 	}

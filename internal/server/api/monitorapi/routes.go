@@ -87,7 +87,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/admin/stats/history", Permission: access.Operate,
-			Handler: h.getStatsHistory,
+			Handler: h.getProcessHistory,
 			Summary: "Returns CPU and memory metrics of the last 30 minutes.",
 			Responses: []string{`200 {Results: {Time: time, Resident: int, Available: int, Process: number | null, Machine: number | null, Goroutines: int, Heap: int, Collections: int,
 				Paused: number}[]}`},

@@ -57,7 +57,7 @@ func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 
 // A server samples the deliveries and lag of its subscriptions only if server.Options.Machine is
 // set. It is not set here, so the history is empty.
-func TestStatsHistory_SucceedsWithoutSamples(t *testing.T) {
+func TestStatsHistory_OfDatabaseSucceedsWithoutSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/history", "")

@@ -136,7 +136,7 @@ func waitForReplacement(n *apitest.Node) {
 
 // The database's own analyzer "BOTH" hides the server-wide analyzer "Both" in the database's list,
 // because names are case-insensitive.
-func TestAnalyzers_ReportServerWide(t *testing.T) {
+func TestAnalyzers_ListMarksServerWideAnalyzers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const recipe = `"Code":"{\"Tokenizer\":\"Letter\"}"`

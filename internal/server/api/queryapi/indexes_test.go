@@ -143,7 +143,7 @@ func TestIndexes_ChangedDefinitionReplacesOldIndex(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=Double", "").WantField(t, "3", "Terms", 1)
 }
 
-func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
+func TestIndexes_BulkDocsRequestWaitsForIndexing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
@@ -169,7 +169,7 @@ func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
 }
 
 // The age of users/1 is 0, so the map divides by zero for that document.
-func TestIndexes_ErrorsAreListed(t *testing.T) {
+func TestIndexes_ErrorsAreListedAndCleared(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	apitest.PutUsers(n, "Ada", "Bob", "Eve", "Joe", "Kim", "Lea", "Max", "Ned")

@@ -58,7 +58,7 @@ func TestQueries_AutoIndexByNameReturnsSameResults(t *testing.T) {
 // With debug=explain, the response names the index that would serve the query and gives a reason
 // for each candidate, but no auto-index is created. With debug=entries, the results are index
 // entries instead of documents.
-func TestQueries_ExplainCreatesNoIndex(t *testing.T) {
+func TestQueries_DebugExplainsIndexChoiceAndShowsEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	const explain = apitest.QueriesPath + "?debug=explain"

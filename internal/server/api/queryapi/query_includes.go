@@ -10,7 +10,7 @@ import (
 // writeIncludes appends everything that a query includes, as JSON properties. The first is
 // Includes, with no comma before it. The caller must have read all results of the query.
 func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
-	related, err := result.Includes()
+	related, err := result.IncludedDocuments()
 	if err != nil {
 		return err
 	}

@@ -38,11 +38,11 @@ func TestSameAnswer_WholeDatabasesMatchModel(t *testing.T) {
 			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
 				db.reopen(t)
 			}
-			batch := db.hinted[:min(len(db.hinted), 3)]
-			for db.hinted = nil; len(batch) < 8; {
-				batch = append(batch, db.model.DrawQuery(t))
+			roundQueries := db.hinted[:min(len(db.hinted), 3)]
+			for db.hinted = nil; len(roundQueries) < 8; {
+				roundQueries = append(roundQueries, db.model.DrawQuery(t))
 			}
-			for _, q := range batch {
+			for _, q := range roundQueries {
 				db.checkQuery(t, q)
 				queries++
 			}

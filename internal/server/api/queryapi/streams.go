@@ -26,7 +26,7 @@ const (
 	// streamJSONL writes one object per line. For a query, the first line has the statistics, and
 	// each further line has a result as the property Item. For a document stream, it is the same as
 	// streamBareLines.
-	streamLines
+	streamJSONL
 	streamCSV       // CSV with a header row
 	streamArray     // a bare array of results, for saving to a file
 	streamBareLines // one bare result per line, for saving to a file
@@ -40,7 +40,7 @@ func readStreamFormat(r *web.Request) (streamFormat, error) {
 		return streamJSON, nil
 	case "jsonl":
 		r.ContentType = "application/x-ndjson"
-		return streamLines, nil
+		return streamJSONL, nil
 	case "lines":
 		r.ContentType = "application/x-ndjson"
 		return streamBareLines, nil
@@ -91,7 +91,7 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 				return nil
 			})
 		}
-		if format == streamLines || format == streamBareLines {
+		if format == streamJSONL || format == streamBareLines {
 			return writeDocumentLines(r.Response, docs, web.RereadFrom(tx, r.DB.Store().Documents()))
 		}
 		prefix, suffix := `{"Results":[`, `]}`
@@ -149,7 +149,7 @@ func (h *handler) streamQuery(r *web.Request, req executor.Request) error {
 			return writeRowLines(r.Response, result, "", "\n")
 		case streamArray:
 			return writeRowArray(r.Response, result)
-		case streamLines:
+		case streamJSONL:
 			return h.writeResultLines(r, v, result, h.now().Sub(start))
 		case streamJSON, streamCSV:
 		}

@@ -37,12 +37,12 @@ type queryInfo struct {
 // empty. It omits databases without running queries.
 func ListRunningQueries(env *web.Env, database string) []DatabaseQueries {
 	all := []DatabaseQueries{}
-	indexByName := map[string]int{}
+	positionByDatabase := map[string]int{}
 	now := env.Now()
 	for _, q := range env.Executor.Running().List(database) {
-		i, known := indexByName[q.Database]
+		i, known := positionByDatabase[q.Database]
 		if !known {
-			i, indexByName[q.Database] = len(all), len(all)
+			i, positionByDatabase[q.Database] = len(all), len(all)
 			all = append(all, DatabaseQueries{DatabaseName: q.Database})
 		}
 		all[i].RunningQueries = append(all[i].RunningQueries, newRunningQuery(&q, now))

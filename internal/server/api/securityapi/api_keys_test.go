@@ -123,8 +123,8 @@ func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // this fun
 func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
-	path, body, open := client.LoginRequest(key)
-	token := open([]byte(client.Want(200, "POST", path, body).Body))
+	path, body, extractToken := client.LoginRequest(key)
+	token := extractToken([]byte(client.Want(200, "POST", path, body).Body))
 	replayed := client.WantRefused("Authentication", errcode.KeyRefused, "POST", path, body)
 	for _, resp := range []apitest.Response{
 		client.WantLoginFailure(errcode.KeyRefused, forgeKey(id)),

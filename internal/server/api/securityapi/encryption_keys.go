@@ -12,7 +12,7 @@ import (
 const keyBytes = 32
 
 // postEncryptionKey stores the encryption key for a database that has yet to be created.
-func (h *handler) postSecret(r *web.Request) error {
+func (h *handler) postEncryptionKey(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
@@ -38,7 +38,7 @@ func (h *handler) postSecret(r *web.Request) error {
 }
 
 // generateEncryptionKey generates an encryption key and returns it without storing it.
-func (h *handler) getNewSecret(r *web.Request) error {
+func (h *handler) generateEncryptionKey(r *web.Request) error {
 	key := new([keyBytes]byte)
 	defer clear(key[:])
 	if err := h.server.NewKey(r.HTTP.Context(), key); err != nil {

@@ -46,9 +46,9 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	}
 	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", generated.Body).WantError(t, "ConcurrencyException", "exists")
 	// The record can be written back with Encrypted unchanged, but encryption cannot be turned off.
-	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`, "ETag", record.RecordETag(t))
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`, "ETag", record.DatabaseRecordETag(t))
 	n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name=Secret", `{"Encrypted":false}`, "ETag",
-		n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "").RecordETag(t)).WantError(t, "BadRequestException", "cannot be changed")
+		n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "").DatabaseRecordETag(t)).WantError(t, "BadRequestException", "cannot be changed")
 	// If no key was stored beforehand, the server generates one.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Other", `{"Encrypted":true}`)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Plain", `{"Encrypted":false}`)

@@ -40,7 +40,7 @@ func (h *handler) postJoinToken(r *web.Request) error {
 		Name, Role  string
 		ValidForSec int32
 		MaxUses     int
-	}{Role: memberRole, ValidForSec: int32(security.TokenLifetime / time.Second)}
+	}{Role: memberRole, ValidForSec: int32(security.JoinTokenLifetime / time.Second)}
 	if err := json.Unmarshal(body.Raw(), &request); err != nil {
 		return fault.Errorf(fault.Invalid, "the body does not describe a join token: %v", err)
 	}

@@ -31,7 +31,7 @@ func Routes(env *web.Env) []web.Route {
 		h.apiKeyRoutes(),
 		h.auditRoutes(),
 		h.secretStoreRoutes(),
-		h.databaseAdminRoutes(),
+		h.encryptionKeyRoutes(),
 	)
 }
 
@@ -285,11 +285,11 @@ func (h *handler) secretStoreRoutes() []web.Route {
 	})
 }
 
-func (h *handler) databaseAdminRoutes() []web.Route {
+func (h *handler) encryptionKeyRoutes() []web.Route {
 	return web.InGroup("Server-wide database management", []web.Route{
 		{
 			Method: "POST", Path: "/admin/secrets", Permission: access.Operate,
-			Handler:   h.postSecret,
+			Handler:   h.postEncryptionKey,
 			Summary:   "Stores the encryption key for a new encrypted database.",
 			Query:     []openapi.Param{web.DatabaseNameParam, {"node", "string[]", "the tag of the node that is asked"}},
 			Bodies:    []string{"text/plain string"},
@@ -297,7 +297,7 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/admin/secrets/generate", Permission: access.Operate,
-			Handler:   h.getNewSecret,
+			Handler:   h.generateEncryptionKey,
 			Summary:   "Generates a random encryption key without storing it.",
 			Responses: []string{"200 text/plain string"},
 		},

@@ -67,7 +67,7 @@ func (h *handler) backupRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/periodic-backup/config", Permission: access.AdminDatabase,
-			Handler:   h.getBackupLimits,
+			Handler:   h.getAllowedBackupTargets,
 			Summary:   "Returns which targets this node allows.",
 			Responses: []string{"200 {LocalRootPath: string | null, AllowedDestinations: string[], AllowedAwsRegions: null}"},
 		},

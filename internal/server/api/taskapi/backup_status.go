@@ -46,7 +46,7 @@ func (h *handler) getBackups(r *web.Request) error {
 		s, def := &t.Status, backups.RedactedBackup(status.Record, t.Backup)
 		tasks[i] = backupTaskStatus{
 			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: def.Disabled, Live: t.Live,
-			State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
+			State: t.JobStatus.State, Owner: web.NilIfEmpty(t.JobStatus.Owner.Tag), Why: t.JobStatus.Owner.Why,
 			Definition: def, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()),
 			LastProven: web.NilIfZero(s.LastProven()),
 			LastError:  s.Failure(h.now()), Running: s.Running, Targets: s.Report(),
@@ -102,7 +102,7 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 		"LocalBackup": nil, "UploadToS3": nil, "UploadToAzure": nil, "UploadToGlacier": nil, "UploadToFtp": nil, "UploadToGoogleCloud": nil,
 		"LastEtag": nil, "LastDatabaseChangeVector": nil, "LastRaftIndex": map[string]any{"LastEtag": nil}, "FolderName": nil,
 		"DurationInMs": last.Duration.Milliseconds(), "LocalRetentionDurationInMs": nil,
-		"Version": t.Task.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
+		"Version": t.JobStatus.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
 	}
 	if s.Error != nil {
 		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": formatClientTime(s.Error.At)}
@@ -155,7 +155,7 @@ func isEncrypted(d *state.Database, t backupdef.Task) bool {
 // backupAsOngoingTask returns a backup task in the format of the ongoing task routes.
 func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[string]any {
 	s, def, now := &t.Status, backups.RedactedBackup(d, t.Backup), h.now()
-	owner, _ := h.server.Cluster().State().Node(t.Task.Owner.Tag)
+	owner, _ := h.server.Cluster().State().Node(t.JobStatus.Owner.Tag)
 	info := map[string]any{
 		"TaskId": t.ID, "TaskType": state.BackupKind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "NotActive",
 		"ResponsibleNode": responsibleNode{

@@ -119,7 +119,7 @@ func (h *handler) findRequestedBackup(r *web.Request, permission access.Permissi
 
 // getAllowedBackupTargets returns the kinds of backup targets, which are the same on every node,
 // and the folder to which this node confines local backups, if any.
-func (h *handler) getBackupLimits(r *web.Request) error {
+func (h *handler) getAllowedBackupTargets(r *web.Request) error {
 	return r.JSON(struct {
 		LocalRootPath       *string
 		AllowedDestinations []objstore.Kind

@@ -92,7 +92,7 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 // first used, after which older builds cannot open its data, so a rejected request must leave the
 // version unchanged. A definition can also be tested, or used for a one-time backup, without
 // creating a task.
-func TestBackups_RejectInvalidDefinitions(t *testing.T) {
+func TestBackups_RejectInvalidDefinitionsAndRunWithoutTask(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	for body, want := range map[string]string{

@@ -168,7 +168,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		if !strings.Contains(read.Body, from) {
 			t.Fatalf("%s is not in %s", from, read.Body)
 		}
-		n.Want(status, "PUT", record, strings.Replace(read.Body, from, to, 1), "ETag", read.RecordETag(t))
+		n.Want(status, "PUT", record, strings.Replace(read.Body, from, to, 1), "ETag", read.DatabaseRecordETag(t))
 		stored, _ = n.Server.Cluster().State().Database("db1")
 		return stored
 	}

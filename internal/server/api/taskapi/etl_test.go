@@ -68,7 +68,7 @@ func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 // The script throws on its second line for orders/2 and orders/3, which become dead letters. The
 // test then replaces the script and resets the task. The destination receives 4 deliveries:
 // orders/1 before the reset, and all three orders after it.
-func TestETL_SendsListsRetriesAndResets(t *testing.T) {
+func TestETL_DeliversDocumentsAndManagesDeadLetters(t *testing.T) {
 	t.Parallel()
 	n, store := startETLNode(t)
 	putOrderForETL(n, 1, false)

@@ -153,7 +153,7 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 	if err != nil {
 		return nil, err
 	}
-	hub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
+	workerHub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 			task.TaskConnectionStatus = "None"
 		case owner.Tag != h.server.NodeTag():
 			task.TaskConnectionStatus = "NotOnThisNode"
-		case len(hub.Status(s.Name).Workers) > 0:
+		case len(workerHub.Status(s.Name).Workers) > 0:
 			task.TaskConnectionStatus = "Active"
 		}
 		if s.Status.Progress.Failing {

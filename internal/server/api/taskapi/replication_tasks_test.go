@@ -67,7 +67,7 @@ func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
+	pfxBase64, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	var id any = 0
 	putAndWantPublicKey := func(properties string, want any) {
 		t.Helper()
@@ -77,12 +77,12 @@ func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 		info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=PullReplicationAsSink&taskName=s", "")
 		info.WantField(t, want, "CertificatePublicKey")
 		info.WantField(t, "h", "HubName")
-		if responses := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(responses, key[100:140]) ||
+		if responses := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(responses, pfxBase64[100:140]) ||
 			strings.Contains(responses, "sesame") {
 			t.Errorf("a response contains the key or its password: %s", responses)
 		}
 	}
-	putAndWantPublicKey(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, key), public)
+	putAndWantPublicKey(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, pfxBase64), public)
 	putAndWantPublicKey(``, public)
 	putAndWantPublicKey(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, public)
 	putAndWantPublicKey(`,"CertificateWithPrivateKey":null`, nil)
@@ -96,7 +96,7 @@ func TestHubAccess_AdmitsCertificateOnlyToItsHub(t *testing.T) {
 	}
 	generated := n.Want(http.StatusOK, "POST", "/databases/db1/admin/pull-replication/generate-certificate", "")
 	der, _ := base64.StdEncoding.DecodeString(generated.Get(t, "PublicKey").(string))
-	sink, err := x509.ParseCertificate(der)
+	sinkCert, err := x509.ParseCertificate(der)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,15 +115,15 @@ func TestHubAccess_AdmitsCertificateOnlyToItsHub(t *testing.T) {
 		}
 	}
 	const storesHubQuery, openHubQuery = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
-	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
-	grant(sink)
-	checkConnect(sink, storesHubQuery+"HubToSink", "")
-	checkConnect(sink, storesHubQuery+"SinkToHub", "its access allows HubToSink")
-	checkConnect(sink, openHubQuery+"HubToSink", "refuses these credentials")
-	checkConnect(sink, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
-	checkConnect(sink, "database=db1", "unregistered-certificate")
+	checkConnect(sinkCert, storesHubQuery+"HubToSink", "refuses these credentials")
+	grant(sinkCert)
+	checkConnect(sinkCert, storesHubQuery+"HubToSink", "")
+	checkConnect(sinkCert, storesHubQuery+"SinkToHub", "its access allows HubToSink")
+	checkConnect(sinkCert, openHubQuery+"HubToSink", "refuses these credentials")
+	checkConnect(sinkCert, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
+	checkConnect(sinkCert, "database=db1", "unregistered-certificate")
 	for _, path := range []string{"/databases", "/databases/db1/docs?id=a/1", "/topology?name=db1"} {
-		if status := n.StatusWithCertificate(n.Handler, sink, "GET", path, ""); status != http.StatusForbidden {
+		if status := n.StatusWithCertificate(n.Handler, sinkCert, "GET", path, ""); status != http.StatusForbidden {
 			t.Errorf("a sink certificate gets status %d from %s, want 403", status, path)
 		}
 	}
@@ -141,25 +141,25 @@ func TestHubAccess_AdmitsCertificateOnlyToItsHub(t *testing.T) {
 	// other permissions.
 	grant(admin)
 	n.Want(http.StatusOK, "GET", hubAccessPath+"?name=stores&pageSize=1", "").WantField(t, 2.0, "TotalResults")
-	for _, c := range []*x509.Certificate{sink, admin} {
+	for _, c := range []*x509.Certificate{sinkCert, admin} {
 		n.Want(http.StatusNoContent, "DELETE", hubAccessPath+"?name=stores&thumbprint="+cert.Thumbprint(c), "")
 	}
 	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
 		t.Errorf("the administrator gets status %d, want 200", status)
 	}
-	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
+	checkConnect(sinkCert, storesHubQuery+"HubToSink", "refuses these credentials")
 
 	expired := nodetest.ForeignCertificate(t, time.Now().Add(-2*time.Hour)).Leaf
 	grant(expired)
 	checkConnect(expired, storesHubQuery+"HubToSink", "certificate-expired")
 
-	grant(sink) // a new hub with the same name does not inherit the access
+	grant(sinkCert) // a new hub with the same name does not inherit the access
 	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
 	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"stores"}`)
-	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
+	checkConnect(sinkCert, storesHubQuery+"HubToSink", "refuses these credentials")
 }
 
-func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
+func TestServerWideReplication_AppearsInRecordAndCanBeEnabledAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const serverWide, selector = "/admin/configuration/server-wide/", "?type=Replication&name=all"

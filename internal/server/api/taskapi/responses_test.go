@@ -11,7 +11,7 @@ import (
 
 // The TestDescriptions tests call routes that the other tests do not reach. Package apitest checks
 // each response against the route's OpenAPI description.
-func TestDescriptions_MatchBackupCheckResponses(t *testing.T) {
+func TestDescriptions_MatchVerifyDrillAndPreviewResponses(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)

@@ -11,7 +11,7 @@ import (
 // Package test/backup tests restores with complete nodes. This test calls the routes so that
 // apitest checks their responses against the OpenAPI descriptions. It also checks that the error
 // for a malformed body never quotes a key.
-func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
+func TestRestore_ListsPointsRestoresDatabaseAndResumesTasks(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	const source = `"BackupLocation":"backups","BackupEncryptionSettings":{"Key":"` + backupKey + `"}`

@@ -54,7 +54,7 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	unnamed := n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":null,"Query":"from Users"}`)
 	unnamed.WantField(t, fmt.Sprint(unnamed.Get(t, "SubscriptionId")), "Name")
 
-	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`, "ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`, "ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").DatabaseRecordETag(t))
 	n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?start=1&pageSize=1", "").WantField(t, name, "Results", 0, "SubscriptionName")
 	for _, query := range []string{"start=3", "pageSize=0", "name=other", "running=true"} {
 		if resp := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+query, ""); resp.Body != `{"Results":[]}` {
@@ -133,7 +133,7 @@ func TestSubscriptions_ConcurrentUpdatesAreNotLost(t *testing.T) {
 	}
 }
 
-func TestSubscriptions_AreOngoingTasks(t *testing.T) {
+func TestSubscriptions_AreManagedThroughOngoingTaskRoutes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"

@@ -74,7 +74,7 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 	}
 	out := &exportWriter{request: r, format: opts.Form}
 	_, err = h.runTransfer(r, "DatabaseExport", func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
-		defer interruptOnCancel(ctx, r.Conn.SetDeadline, 0)()
+		defer interruptOnCancel(ctx, r.TimeoutWriter.SetDeadline, 0)()
 		result, err := transfer.Export(ctx, r.DB, h.executor.ClusterAccess(r.DB), out, opts, report)
 		if err == nil {
 			// The operation must not complete before the whole file has been sent.

@@ -35,7 +35,7 @@ func describeDatabase(n *apitest.Node, name string) []string {
 		for problem := range store.Check(tx) {
 			n.T.Errorf("check of %s: %v", name, problem)
 		}
-		for versions, err := range store.InConflict(tx, "") {
+		for versions, err := range store.DocumentsInConflict(tx, "") {
 			for i := range versions {
 				versions[i].ChangeVector = ""
 				add("version %s %v", versions[i].AppendJSON(nil), err)

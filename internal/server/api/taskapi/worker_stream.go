@@ -244,7 +244,7 @@ func (h *handler) writeCloseLine(r *web.Request, reason error) {
 		return
 	}
 	// SetDeadline fails only for writers that do not support deadlines, which never block.
-	_ = r.Conn.SetDeadline(time.Now().Add(streamCloseTimeout))
+	_ = r.TimeoutWriter.SetDeadline(time.Now().Add(streamCloseTimeout))
 	closed, isClosed := errors.AsType[*subscription.ClosedError](reason)
 	r.Str(`{"Closed":`)
 	r.Quote(reason.Error())

@@ -212,13 +212,13 @@ func BoolField(v jsondoc.Value, name string) (bool, error) {
 
 // ArrayField returns a required array field of v. The argument elements describes the array's
 // elements for the error message, which says "expected an array of <elements>".
-func ArrayField(v jsondoc.Value, name, what string) (jsondoc.Value, error) {
+func ArrayField(v jsondoc.Value, name, elements string) (jsondoc.Value, error) {
 	f, ok := v.Field(name)
 	if !ok || f.Kind() == jsondoc.Null {
-		return f, &InvalidError{What: "property " + name, Want: "an array of " + what}
+		return f, &InvalidError{What: "property " + name, Want: "an array of " + elements}
 	}
 	if f.Kind() != jsondoc.Array {
-		return f, FieldError(name, f, "an array of "+what)
+		return f, FieldError(name, f, "an array of "+elements)
 	}
 	return f, nil
 }
@@ -252,11 +252,11 @@ func Truncate(s string) string {
 
 // WrapFormError returns the error for a failure to read a multipart body. The argument part
 // describes where in the body the failure occurred, for the error message.
-func WrapFormError(where string, err error) error {
+func WrapFormError(part string, err error) error {
 	if IsError[*BodyReadError](err) {
 		return err // the connection failed; the form is not at fault
 	}
-	return InvalidForm("%s: %v", where, err)
+	return InvalidForm("%s: %v", part, err)
 }
 
 // ReadRawObject returns the text of the body, which must be a JSON object or empty.

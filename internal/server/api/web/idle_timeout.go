@@ -145,8 +145,8 @@ type IdleTimeoutReader struct {
 // the result.
 func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
 	reader := IdleTimeoutReader{in: in}
-	if r.Response != nil && r.Conn.ResponseWriter != nil {
-		reader.w, reader.timeout = r.Conn.ResponseWriter, r.Conn.Timeout
+	if r.Response != nil && r.TimeoutWriter.ResponseWriter != nil {
+		reader.w, reader.timeout = r.TimeoutWriter.ResponseWriter, r.TimeoutWriter.Timeout
 	}
 	return reader
 }

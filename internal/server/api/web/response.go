@@ -38,10 +38,10 @@ type Response struct {
 	Buf          []byte // the part of the body that has not been sent
 	ContentType  string // "" means JSON
 
-	Writer      http.ResponseWriter // points to TimeoutWriter; nil for inner requests, which never flush
-	Conn        IdleTimeoutWriter
-	HeadersSent bool
-	SentBytes   int64 // bytes of the body that have been sent
+	Writer        http.ResponseWriter // points to TimeoutWriter; nil for inner requests, which never flush
+	TimeoutWriter IdleTimeoutWriter
+	HeadersSent   bool
+	SentBytes     int64 // bytes of the body that have been sent
 	// Hijacked is set if the handler has taken over the connection, as for a WebSocket, or has
 	// already sent the response with RespondEarly. Send then does nothing.
 	Hijacked  bool
@@ -136,7 +136,7 @@ func (r *Response) flushBuffer() error {
 // registerSnapshotHolder adds the request to the database's list of snapshot holders, because from
 // now on it keeps its snapshot open while it waits for the client.
 func (r *Response) registerSnapshotHolder() {
-	if req := r.Conn.Request; req != nil && !r.SnapshotHold.IsRegistered() {
+	if req := r.TimeoutWriter.Request; req != nil && !r.SnapshotHold.IsRegistered() {
 		r.SnapshotHold.Register(req.Method+" "+req.URL.Path+" from "+req.RemoteAddr, r.StartedAt, r.Interrupt)
 	}
 }
@@ -171,14 +171,14 @@ func (r *Response) writeChunks(data []byte) error {
 // Interrupt aborts a write that is waiting for the client. It may be called from any goroutine.
 func (r *Response) Interrupt() {
 	if r.Writer != nil {
-		_ = r.Conn.SetDeadline(time.Unix(1, 0)) // fails only for writers without deadlines, which never block
+		_ = r.TimeoutWriter.SetDeadline(time.Unix(1, 0)) // fails only for writers without deadlines, which never block
 	}
 }
 
 // Resume allows writes again after Interrupt.
 func (r *Response) Resume() {
 	if r.Writer != nil {
-		r.Conn.resume()
+		r.TimeoutWriter.resume()
 	}
 }
 
@@ -197,8 +197,8 @@ func (r *Response) Send(omitBody bool) {
 	// cannot be reported.
 	//
 	// Only HTTP/1 connections are corked, because HTTP/2 shares the connection with other requests.
-	if len(r.Buf) >= corkBytes && r.Conn.Request.ProtoMajor == 1 {
-		conn := r.Conn.conn()
+	if len(r.Buf) >= corkBytes && r.TimeoutWriter.Request.ProtoMajor == 1 {
+		conn := r.TimeoutWriter.conn()
 		cork(conn, true)
 		defer cork(conn, false)
 	}
@@ -206,7 +206,7 @@ func (r *Response) Send(omitBody bool) {
 		_ = r.flushBuffer()
 		return
 	}
-	n, _ := r.Conn.ResponseWriter.Write(r.Buf) // does not block, so it needs no deadline
+	n, _ := r.TimeoutWriter.ResponseWriter.Write(r.Buf) // does not block, so it needs no deadline
 	r.SentBytes += int64(n)
 }
 

@@ -124,9 +124,9 @@ func (d *Decoder) putState(state *decoderState) {
 // and a descriptor byte. frameDescriptor declares a single segment and a 4-byte content size, and
 // frameDictionaryIDFlag adds a 4-byte dictionary ID.
 const (
-	frameMagic      = 0xFD2FB528
-	frameHeader     = 0b10_1_0_0_0_00
-	frameDictionary = 0b11
+	frameMagic            = 0xFD2FB528
+	frameDescriptor       = 0b10_1_0_0_0_00
+	frameDictionaryIDFlag = 0b11
 )
 
 // appendDecoded decompresses body and appends the value to dst. A stored value omits the zstd frame
@@ -134,9 +134,9 @@ const (
 func (s *decoderState) appendDecoded(dst []byte, h Header, body []byte) ([]byte, error) {
 	frame := binary.LittleEndian.AppendUint32(s.frame[:0], frameMagic)
 	if h.Dictionary == 0 {
-		frame = append(frame, frameHeader)
+		frame = append(frame, frameDescriptor)
 	} else {
-		frame = append(frame, frameHeader|frameDictionary)
+		frame = append(frame, frameDescriptor|frameDictionaryIDFlag)
 		frame = binary.LittleEndian.AppendUint32(frame, h.Dictionary)
 	}
 	frame = binary.LittleEndian.AppendUint32(frame, uint32(h.RawBytes))

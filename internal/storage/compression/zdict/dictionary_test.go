@@ -127,7 +127,7 @@ func FuzzDecodeCopies(f *testing.F) {
 	}
 	f.Add(file)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		zdict.FixChecksum(b)
+		zdict.FixCopiesChecksum(b)
 		c, err := zdict.DecodeCopies(b, nil)
 		if err != nil {
 			return

@@ -3,7 +3,7 @@ package zdict
 import "encoding/binary"
 
 // FixCopiesChecksum recomputes the checksum of a file of copies, so that fuzzed inputs get past it.
-func FixChecksum(file []byte) {
+func FixCopiesChecksum(file []byte) {
 	if len(file) >= copiesHeaderBytes {
 		binary.LittleEndian.PutUint64(file[copiesChecksumOff:], checksum(file, copiesChecksumOff))
 	}

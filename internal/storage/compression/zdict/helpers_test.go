@@ -46,7 +46,7 @@ func newDecoder(t testing.TB, d *zdict.Dictionary) *zdict.Decoder {
 type xorSealer struct{ key byte }
 
 func (s xorSealer) Seal(dst, plain, associated []byte) ([]byte, error) {
-	dst = append(dst, s.sum(associated))
+	dst = append(dst, s.tag(associated))
 	for _, b := range plain {
 		dst = append(dst, b^s.key)
 	}
@@ -54,7 +54,7 @@ func (s xorSealer) Seal(dst, plain, associated []byte) ([]byte, error) {
 }
 
 func (s xorSealer) Unseal(dst, sealed, associated []byte) ([]byte, error) {
-	if len(sealed) == 0 || sealed[0] != s.sum(associated) {
+	if len(sealed) == 0 || sealed[0] != s.tag(associated) {
 		return nil, errors.New("not what was sealed")
 	}
 	for _, b := range sealed[1:] {
@@ -63,7 +63,7 @@ func (s xorSealer) Unseal(dst, sealed, associated []byte) ([]byte, error) {
 	return dst, nil
 }
 
-func (s xorSealer) sum(associated []byte) byte {
+func (s xorSealer) tag(associated []byte) byte {
 	sum := s.key
 	for _, b := range associated {
 		sum = sum*31 + b

@@ -84,18 +84,18 @@ func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 func findInMemory(root any, text string) string {
 	w := walker{text: text, seen: map[unsafe.Pointer]bool{}}
 	w.walk(reflect.ValueOf(root), reflect.TypeOf(root).String())
-	return w.found
+	return w.foundPath
 }
 
 // A walker searches the memory that is reachable from a value for text.
 type walker struct {
-	text  string
-	seen  map[unsafe.Pointer]bool
-	found string
+	text      string
+	seen      map[unsafe.Pointer]bool
+	foundPath string
 }
 
 func (w *walker) walk(v reflect.Value, path string) {
-	if w.found != "" {
+	if w.foundPath != "" {
 		return
 	}
 	switch v.Kind() {
@@ -133,7 +133,7 @@ func (w *walker) walkSlice(v reflect.Value, path string) {
 	fullCapacity := v.Slice(0, v.Cap())
 	if v.Type().Elem().Kind() == reflect.Uint8 {
 		if bytes.Contains(fullCapacity.Bytes(), []byte(w.text)) {
-			w.found = path
+			w.foundPath = path
 		}
 		return
 	}
@@ -152,7 +152,7 @@ func (w *walker) walkArray(v reflect.Value, path string) {
 	} else if v.CanAddr() && v.Len() > 0 {
 		b := unsafe.Slice((*byte)(unsafe.Pointer(v.UnsafeAddr())), v.Type().Size())
 		if bytes.Contains(b, []byte(w.text)) {
-			w.found = path
+			w.foundPath = path
 		}
 	}
 }

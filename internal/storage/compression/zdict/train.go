@@ -34,7 +34,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 	if len(samples) < SamplesMin {
 		return TrainResult{}, &UntrainableError{Err: fmt.Errorf("%d of them, want %d or more", len(samples), SamplesMin)}
 	}
-	train, heldOut := splitSamples(samples)
+	trainingSet, heldOut := splitSamples(samples)
 	currentEncoder, err := NewEncoder(current)
 	if err != nil {
 		return TrainResult{}, err
@@ -43,7 +43,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 	var best TrainResult
 	// Short segments suit varied values, and long segments suit uniform ones, so try both.
 	for _, segmentBytes := range []int{256, 1024} {
-		t, err := trainWithSegmentSize(id, train, heldOut, segmentBytes)
+		t, err := trainWithSegmentSize(id, trainingSet, heldOut, segmentBytes)
 		if err != nil {
 			return TrainResult{}, err
 		}
@@ -56,25 +56,25 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 }
 
 // splitSamples truncates the samples and holds out every eighth one.
-func splitSamples(samples [][]byte) (train, heldOut [][]byte) {
+func splitSamples(samples [][]byte) (trainingSet, heldOut [][]byte) {
 	for i, s := range samples {
 		s = s[:min(len(s), SampleBytesMax)]
 		if i%holdOutEvery == 0 {
 			heldOut = append(heldOut, s)
 		} else {
-			train = append(train, s)
+			trainingSet = append(trainingSet, s)
 		}
 	}
-	return train, heldOut
+	return trainingSet, heldOut
 }
 
 // trainWithSegmentSize builds one dictionary and measures it on heldOut. coverContent selects the
 // dictionary's content, and zstd adds the entropy tables. The offsets 1, 4 and 8 are zstd's default
 // repeat offsets. The result's RawBytes and CurrentBytes are not set.
-func trainWithSegmentSize(id uint32, train, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
-	content := coverContent(train, DictionaryBytes, segmentBytes)
+func trainWithSegmentSize(id uint32, trainingSet, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
+	content := coverContent(trainingSet, DictionaryBytes, segmentBytes)
 	bytes, err := zstd.BuildDict(zstd.BuildDictOptions{
-		ID: id, Contents: train, History: content, Offsets: [3]int{1, 4, 8}, Level: encoderLevel,
+		ID: id, Contents: trainingSet, History: content, Offsets: [3]int{1, 4, 8}, Level: encoderLevel,
 	})
 	if err != nil {
 		return TrainResult{}, &UntrainableError{Err: err}
@@ -84,7 +84,7 @@ func trainWithSegmentSize(id uint32, train, heldOut [][]byte, segmentBytes int) 
 		return TrainResult{}, &UntrainableError{Err: err}
 	}
 	_, stored := measure(e, heldOut)
-	return TrainResult{Bytes: bytes, Samples: len(train), StoredBytes: stored}, nil
+	return TrainResult{Bytes: bytes, Samples: len(trainingSet), StoredBytes: stored}, nil
 }
 
 // measure returns the total size of the values before and after e compresses them.

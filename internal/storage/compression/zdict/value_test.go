@@ -82,7 +82,7 @@ func TestValue_EncodesDeterministically(t *testing.T) {
 	}
 }
 
-func TestDecoder_RoundTripsRandomValues(t *testing.T) {
+func TestSet_RoundTripsRandomValues(t *testing.T) {
 	d := trainDictionary(t, 7)
 	enc, plainEncoder := newEncoder(t, &d), newEncoder(t, nil)
 	set, err := zdict.NewSet()

@@ -12,21 +12,21 @@ import (
 // Row is one parsed row. It points into the bytes from which it was parsed, usually a page. To use
 // the row for longer than those bytes are valid, parse a copy of them.
 type Row struct {
-	bytes  []byte
-	ends   [FieldsMax]uint32 // offset in bytes of the end of each field
-	start  uint32            // offset of the first field
-	fields uint8
+	bytes      []byte
+	ends       [FieldsMax]uint32 // offset in bytes of the end of each field
+	start      uint32            // offset of the first field
+	fieldCount uint8
 }
 
 // Kind returns the row kind in the header, which identifies the row's table.
 func (r *Row) Kind() uint8 { return r.bytes[offKind] }
 
 // Fields returns the number of fields.
-func (r *Row) Fields() int { return int(r.fields) }
+func (r *Row) Fields() int { return int(r.fieldCount) }
 
 // Field returns field i, without copying it. It panics if there is no such field.
 func (r *Row) Field(i int) []byte {
-	end := r.ends[:r.fields][i]
+	end := r.ends[:r.fieldCount][i]
 	start := r.start
 	if i > 0 {
 		start = r.ends[i-1]
@@ -97,9 +97,9 @@ func (r *Row) Parse(src []byte) (reason string) {
 	if src[offFields] > FieldsMax {
 		return "too many fields"
 	}
-	r.fields = src[offFields]
+	r.fieldCount = src[offFields]
 	off, total := HeaderBytes, uint64(0)
-	for i := range int(r.fields) {
+	for i := range int(r.fieldCount) {
 		n, width := binary.Uvarint(src[off:])
 		if width <= 0 || n > BytesMax {
 			return "bad length of a field"
@@ -112,7 +112,7 @@ func (r *Row) Parse(src []byte) (reason string) {
 		return "the fields reach beyond the bytes"
 	}
 	r.start = uint32(off)
-	for i := range int(r.fields) {
+	for i := range int(r.fieldCount) {
 		r.ends[i] += r.start
 	}
 	end := off + int(total)

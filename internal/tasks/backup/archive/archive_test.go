@@ -248,7 +248,7 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 // The files a and b overlap. The damaged logs are, in order: one that lacks transaction 9, one that
 // ends before UpTo, one that does not continue the hash of After, and an unencrypted file in an
 // encrypted log.
-func TestLog_YieldsEachRecordOnce(t *testing.T) {
+func TestLog_YieldsEachRecordOnceOrReportsDamage(t *testing.T) {
 	s := newSampleTarget(t, Packing{Key: goodKey})
 	a, b, c := s.putLogFile(t, 2, 6), s.putLogFile(t, 4, 8), s.putLogFile(t, 10, 11)
 	read := func(l Log) (string, error) {
@@ -286,7 +286,7 @@ func TestLog_YieldsEachRecordOnce(t *testing.T) {
 
 // The test adds 50 log files and a user's file to the sample target. The catalog then has 51 log
 // files, and three other files: the user's and two README.txt.
-func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
+func TestList_FindsAllAndFetchesOnlyMetadataFiles(t *testing.T) {
 	for _, packing := range []Packing{{}, {Key: goodKey}} {
 		s := newSampleTarget(t, packing)
 		for tx := range storage.TxID(50) {
@@ -397,8 +397,8 @@ func TestKey_EncryptsAllFilesAndRejectsWrongKey(t *testing.T) {
 // editAndRehash edits a manifest file and updates its hash, as an attacker who knows the format
 // could.
 func editAndRehash(name string, b []byte, old, replacement string) []byte {
-	rest := bytes.Replace(b[documentHashEnd:], []byte(old), []byte(replacement), 1)
-	return append([]byte(documentStart+documentSum(name, rest)), rest...)
+	rest := bytes.Replace(b[envelopeHashEnd:], []byte(old), []byte(replacement), 1)
+	return append([]byte(envelopeStart+envelopeSum(name, rest)), rest...)
 }
 
 // Each row of the table is a text in the manifest's JSON and its replacement. The hash is updated,

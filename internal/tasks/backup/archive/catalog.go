@@ -179,16 +179,16 @@ func (l *lister) logFolder(folder string) *LogFolder {
 
 // add adds o if it is a log file or a file of cluster data, and reports whether it is.
 func (f *LogFolder) add(o objstore.Object, base string) bool {
-	var written Object
+	var expected Object
 	if file, ok := parseLogName(o.Name, base); ok {
-		f.Files, written = append(f.Files, file), file.Object
+		f.Files, expected = append(f.Files, file), file.Object
 	} else if file, ok := parseClusterName(o.Name, base); ok {
-		f.Cluster, written = append(f.Cluster, file), file.Object
+		f.Cluster, expected = append(f.Cluster, file), file.Object
 	} else {
 		return false
 	}
-	if o.Size != written.Size {
-		f.Faults = append(f.Faults, written.sizeError(o.Size))
+	if o.Size != expected.Size {
+		f.Faults = append(f.Faults, expected.sizeError(o.Size))
 	}
 	return true
 }
@@ -217,7 +217,7 @@ func (l *lister) readMetadataFiles(ctx context.Context, t objstore.Target, key *
 // read fetches and decodes the file. It returns an error only if the target fails. If the file
 // cannot be decoded, read stores that error in d.err and returns nil.
 func (d *metadataFile) read(ctx context.Context, t objstore.Target, key *Key) error {
-	b, err := fetchDocument(ctx, t, d.name)
+	b, err := fetchMetadataFile(ctx, t, d.name)
 	if isMissing(err) { // retention has deleted it since the listing
 		return nil
 	}
@@ -239,7 +239,7 @@ func (d *metadataFile) read(ctx context.Context, t objstore.Target, key *Key) er
 // fetchMetadataFile reads a manifest or timeline file, whose size and hash are not known in
 // advance. It returns at most ManifestBytesMax+1 bytes, so a longer file later fails the check of
 // its hash.
-func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte, error) {
+func fetchMetadataFile(ctx context.Context, t objstore.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", describeFile(name), err)

@@ -38,12 +38,12 @@ const (
 	pagesContent contentType = iota + 1
 	logContent
 	streamContent
-	documentContent // the payload of an encrypted manifest or timeline file
+	metadataContent // the payload of an encrypted manifest or timeline file
 )
 
 // The codecs with which a frame can be compressed.
 const (
-	storedCodec = iota
+	uncompressedCodec = iota
 	s2Codec
 	zstdCodec
 )

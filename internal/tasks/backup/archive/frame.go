@@ -88,19 +88,19 @@ func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
 		dst = slices.Grow(dst, max(need, start))
 	}
 	dst, codec := p.compress(dst[:body], raw)
-	stored := len(dst) - body
+	storedLength := len(dst) - body
 	if p.aead != nil {
-		stored += crypt.TagBytes
+		storedLength += crypt.TagBytes
 	}
 	head := dst[start:body]
-	le.PutUint32(head[storedLengthOff:], uint32(stored))
+	le.PutUint32(head[storedLengthOff:], uint32(storedLength))
 	le.PutUint32(head[rawLengthOff:], uint32(len(raw)))
 	head[codecOff], head[flagsOff] = codec, flags
 	if p.aead != nil {
 		le.PutUint64(p.nonce[:], p.frameCount)
 		dst = slices.Grow(dst, crypt.TagBytes)
 		p.aead.Seal(dst[body:body], p.nonce[:], dst[body:], dst[start+storedLengthOff:body])
-		dst = dst[:body+stored]
+		dst = dst[:body+storedLength]
 	}
 	le.PutUint64(dst[start+frameSumOff:], xxh3.HashSeed(dst[start+storedLengthOff:], p.frameCount))
 	p.frameCount++
@@ -122,7 +122,7 @@ func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
 		}
 	case NoCompression:
 	}
-	return append(dst, raw...), storedCodec
+	return append(dst, raw...), uncompressedCodec
 }
 
 // unpacker decodes the frames of one file. It is immutable, and safe for concurrent use.
@@ -209,7 +209,7 @@ func (u unpacker) decodeFrame(bufs *frameBuffers, src []byte, n uint64) (raw, re
 }
 
 func (b *frameBuffers) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
-	if codec == storedCodec {
+	if codec == uncompressedCodec {
 		return stored, len(stored) == length
 	}
 	b.raw = slices.Grow(b.raw[:0], length)

@@ -89,10 +89,10 @@ func FuzzStream(f *testing.F) {
 func FuzzDocument(f *testing.F) {
 	s := newSampleTarget(f, Packing{})
 	for _, name := range []string{s.full.Name(), s.logical.Name(), s.timeline.FileName()} {
-		f.Add(name, s.File(name)[documentHashEnd:])
+		f.Add(name, s.File(name)[envelopeHashEnd:])
 	}
 	f.Fuzz(func(t *testing.T, name string, rest []byte) {
-		b := append([]byte(documentStart+documentSum(name, rest)), rest...)
+		b := append([]byte(envelopeStart+envelopeSum(name, rest)), rest...)
 		_, _ = DecodeTimeline(name, b, goodKey)
 		m, err := DecodeManifest(name, b, goodKey)
 		if err != nil {

@@ -73,7 +73,7 @@ type LogWriter struct {
 	packing  Packing
 	framer   framer
 	file     LogFile
-	hash     uint64 // hash of the last record
+	lastHash uint64 // hash of the last record
 	rawBytes int
 }
 
@@ -90,7 +90,7 @@ func (w *LogWriter) Add(r storage.LogRecord) error {
 	case w.rawBytes == 0:
 		w.framer.reset(w.packing, logContent)
 		w.file = LogFile{First: r.Tx, Earliest: decodeTime(encodeTime(r.Time))}
-	case r.Tx != w.file.Last+1 || r.Prev != w.hash:
+	case r.Tx != w.file.Last+1 || r.Prev != w.lastHash:
 		return fmt.Errorf("BUG: transaction %d does not follow %d in a log file", r.Tx, w.file.Last)
 	}
 	var head [recordHeaderBytes]byte
@@ -101,7 +101,7 @@ func (w *LogWriter) Add(r storage.LogRecord) error {
 	le.PutUint32(head[recordLengthOff:], uint32(len(r.Bytes)))
 	w.framer.write(head[:])
 	w.framer.write(r.Bytes)
-	w.file.Last, w.file.Time, w.hash = r.Tx, decodeTime(encodeTime(r.Time)), r.Hash
+	w.file.Last, w.file.Time, w.lastHash = r.Tx, decodeTime(encodeTime(r.Time)), r.Hash
 	if w.file.Time.Before(w.file.Earliest) {
 		w.file.Earliest = w.file.Time
 	}
@@ -137,7 +137,7 @@ func ReadLogFile(ctx context.Context, t objstore.Target, key *Key, f LogFile) ([
 
 // unpackFile decodes the complete packed file b. If key is not nil, the file must be encrypted; see
 // ReadLogFile for the reason.
-func unpackUnlisted(name string, b []byte, key *Key, c contentType) ([]byte, error) {
+func unpackFile(name string, b []byte, key *Key, c contentType) ([]byte, error) {
 	u, err := newUnpacker(name, b, key, c)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func unpackUnlisted(name string, b []byte, key *Key, c contentType) ([]byte, err
 }
 
 func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
-	b, err := unpackUnlisted(f.Name, file, key, logContent)
+	b, err := unpackFile(f.Name, file, key, logContent)
 	if err != nil {
 		return nil, err
 	}

@@ -221,14 +221,14 @@ func (m *Manifest) Encode(key *Key) (Object, []byte, error) {
 	if err != nil {
 		return Object{}, nil, fmt.Errorf("BUG: manifest %q: %w", m.Name(), err)
 	}
-	return encodeDocument(m.Name(), &stored, key)
+	return encodeEnvelope(m.Name(), &stored, key)
 }
 
 // DecodeManifest decodes b, the contents of the named manifest file. Errors are *DamagedError,
 // *KeyError and *NewerFormatError.
 func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 	m := &Manifest{}
-	encrypted, err := decodeDocument(name, b, key, m)
+	encrypted, err := decodeEnvelope(name, b, key, m)
 	if err != nil {
 		return nil, err
 	}

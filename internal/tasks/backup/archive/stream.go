@@ -101,18 +101,18 @@ func OpenStream(ctx context.Context, t objstore.Target, key *Key, s Stream) (io.
 type streamReader struct {
 	r io.Reader
 	unpacker
-	bufs          frameBuffers
-	frame, unread []byte
+	bufs                 frameBuffers
+	encodedFrame, unread []byte
 	// frameCount is the number of frames decoded so far.
 	frameCount uint64
 	err        error
 }
 
 func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) {
-	s := &streamReader{r: r, unpacker: unpacker{name: name}, frame: make([]byte, headerBytes)}
-	err := s.fill(s.frame)
+	s := &streamReader{r: r, unpacker: unpacker{name: name}, encodedFrame: make([]byte, headerBytes)}
+	err := s.fill(s.encodedFrame)
 	if err == nil {
-		s.unpacker, err = newUnpacker(name, s.frame, key, streamContent)
+		s.unpacker, err = newUnpacker(name, s.encodedFrame, key, streamContent)
 	}
 	return s, err
 }
@@ -131,19 +131,19 @@ func (s *streamReader) Read(b []byte) (int, error) {
 
 // readFrame decodes the next frame into s.unread. With the last frame it returns io.EOF.
 func (s *streamReader) readFrame() error {
-	s.frame = s.frame[:frameHeaderBytes]
-	if err := s.fill(s.frame); err != nil {
+	s.encodedFrame = s.encodedFrame[:frameHeaderBytes]
+	if err := s.fill(s.encodedFrame); err != nil {
 		return err
 	}
-	length, err := s.frameLength(s.frame)
+	length, err := s.frameLength(s.encodedFrame)
 	if err != nil {
 		return err
 	}
-	s.frame = slices.Grow(s.frame, length-frameHeaderBytes)[:length]
-	if err := s.fill(s.frame[frameHeaderBytes:]); err != nil {
+	s.encodedFrame = slices.Grow(s.encodedFrame, length-frameHeaderBytes)[:length]
+	if err := s.fill(s.encodedFrame[frameHeaderBytes:]); err != nil {
 		return err
 	}
-	raw, _, last, err := s.decodeFrame(&s.bufs, s.frame, s.frameCount)
+	raw, _, last, err := s.decodeFrame(&s.bufs, s.encodedFrame, s.frameCount)
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUn
 	}
 	// Do not upload an existing file again. Encryption yields different bytes each time, and a
 	// target rejects different bytes under an existing name.
-	if b, err := fetchDocument(ctx, t, tl.FileName()); err == nil {
+	if b, err := fetchMetadataFile(ctx, t, tl.FileName()); err == nil {
 		_, err = DecodeTimeline(tl.FileName(), b, key)
 		return err
 	} else if !isMissing(err) {
@@ -68,7 +68,7 @@ func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUn
 	}
 	stored := *tl
 	stored.Folder = ""
-	o, b, err := encodeDocument(tl.FileName(), &stored, key)
+	o, b, err := encodeEnvelope(tl.FileName(), &stored, key)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUn
 // *KeyError and *NewerFormatError.
 func DecodeTimeline(name string, b []byte, key *Key) (*Timeline, error) {
 	tl := &Timeline{}
-	encrypted, err := decodeDocument(name, b, key, tl)
+	encrypted, err := decodeEnvelope(name, b, key, tl)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func ReadClusterFile(ctx context.Context, t objstore.Target, key *Key, f Cluster
 	if err != nil {
 		return nil, err
 	}
-	if b, err = unpackUnlisted(f.Name, b, key, streamContent); err != nil {
+	if b, err = unpackFile(f.Name, b, key, streamContent); err != nil {
 		return nil, err
 	}
 	data, ok := bytes.CutPrefix(b, []byte(f.label()))

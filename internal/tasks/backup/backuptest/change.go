@@ -205,13 +205,13 @@ func (g *generator) changeCounters(id string) database.Command {
 // Changes to time series begin at a whole minute within seriesMinutes after seriesStart. A
 // timeseries.Instant counts milliseconds.
 const (
-	firstEntry = timeseries.Instant(1_699_999_200_000)
-	minute     = 60_000
-	minutes    = 1500
+	seriesStart   = timeseries.Instant(1_699_999_200_000)
+	minuteMillis  = 60_000
+	seriesMinutes = 1500
 )
 
 func (g *generator) instant() timeseries.Instant {
-	return firstEntry + timeseries.Instant(g.IntN(minutes))*minute
+	return seriesStart + timeseries.Instant(g.IntN(seriesMinutes))*minuteMillis
 }
 
 // changeSeries writes or deletes time series entries. The values do not compress, so that a series
@@ -221,12 +221,12 @@ func (g *generator) changeSeries(id string) database.Command {
 	from := g.instant()
 	if g.IntN(3) == 0 {
 		change.Deletes = []bundle.SeriesRange{pick(g,
-			bundle.SeriesRange{From: from, To: from + 400*minute}, bundle.SeriesRange{From: from, To: from + 3*minute},
+			bundle.SeriesRange{From: from, To: from + 400*minuteMillis}, bundle.SeriesRange{From: from, To: from + 3*minuteMillis},
 			bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax})}
 		return &database.ChangeSeries{In: change}
 	}
 	for i := range pick(g, 1, 5, 5, 40, 500) {
-		e := timeseries.Entry{At: from + timeseries.Instant(i)*minute, Values: []float64{g.Float64()}}
+		e := timeseries.Entry{At: from + timeseries.Instant(i)*minuteMillis, Values: []float64{g.Float64()}}
 		if timeseries.KindOf(change.Name) == timeseries.Incremental {
 			change.Increments = append(change.Increments, e)
 			continue

@@ -147,7 +147,7 @@ func (di *digester) addRevisions() {
 // addConflicts adds the versions of each document that is in conflict, and that document's
 // extensions. If all versions are deletions, only the exact digest includes the extensions.
 func (di *digester) addConflicts() {
-	for versions, err := range di.store.InConflict(di.tx, "") {
+	for versions, err := range di.store.DocumentsInConflict(di.tx, "") {
 		must(di.t, err)
 		id, hasLiveVersion := strings.ToLower(versions[0].ID), false
 		var attachments []byte

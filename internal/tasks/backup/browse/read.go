@@ -21,7 +21,7 @@ type backupDocument struct {
 	docstore.Document
 	attachments []bundle.Attachment
 	counters    []counter.Op // operations that set the counters
-	series      []string
+	seriesNames []string
 	clusterWide bool // the document was written by a cluster-wide transaction
 }
 
@@ -35,7 +35,7 @@ type documentReader struct {
 	notFound []string
 	// conflictCount counts the requested documents that were skipped because they are in conflict
 	// in the backup. Recover resets it after each batch.
-	inConflict int64
+	conflictCount int64
 }
 
 // nextBatch returns the next batch of documents. A batch ends after batchDocumentsMax documents, or
@@ -78,7 +78,7 @@ func (r *documentReader) visitIDs(tx *storage.ReadTx, visit func(docstore.Docume
 		d, found, err := r.db.Store().Get(tx, id)
 		switch {
 		case isConflict(err):
-			r.inConflict++
+			r.conflictCount++
 		case err != nil:
 			return err
 		case !found:
@@ -123,7 +123,7 @@ func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (doc *bac
 			if err != nil {
 				return nil, err
 			}
-			doc.series = append(doc.series, record.Name)
+			doc.seriesNames = append(doc.seriesNames, record.Name)
 		}
 	}
 	return doc, nil

@@ -54,15 +54,15 @@ func (r Result) Processed() int64 {
 //
 // Each document is written atomically, except that long time series follow in later transactions.
 // After an error, the result reports what was done, and running Recover again does the rest.
-func Recover(ctx context.Context, from, into *database.DB, request Recovery) (Result, error) {
+func Recover(ctx context.Context, src, dst *database.DB, request Recovery) (Result, error) {
 	request.IDs = distinctIDs(request.IDs)
-	r := &recoverer{Recovery: request, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
+	r := &recoverer{Recovery: request, src: src, dst: dst, uploads: dst.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
 	defer func() { r.uploads.Close() }()
 	err := r.countTotal()
-	for documents := (&documentReader{db: from, remaining: request.Selection}); err == nil && !documents.done; {
+	for documents := (&documentReader{db: src, remaining: request.Selection}); err == nil && !documents.done; {
 		var list []*backupDocument
 		list, err = documents.nextBatch()
-		r.result.NotFound, r.result.Skipped, documents.inConflict = documents.notFound, r.result.Skipped+documents.inConflict, 0
+		r.result.NotFound, r.result.Skipped, documents.conflictCount = documents.notFound, r.result.Skipped+documents.conflictCount, 0
 		for i := 0; i < len(list) && err == nil; i++ {
 			err = r.add(ctx, list[i])
 		}
@@ -76,8 +76,8 @@ func Recover(ctx context.Context, from, into *database.DB, request Recovery) (Re
 // recoverer holds the state of one call to Recover.
 type recoverer struct {
 	Recovery
-	from, into *database.DB
-	result     Result
+	src, dst *database.DB
+	result   Result
 
 	// The fields below collect the work for the next transaction, and are reset by commit.
 	batch       database.Batch
@@ -94,8 +94,8 @@ func (r *recoverer) countTotal() error {
 	if r.result.Total = int64(len(r.IDs)); r.Collection == "" {
 		return nil
 	}
-	return r.from.View(func(tx *storage.ReadTx) (err error) {
-		r.result.Total, _, err = r.from.Store().CollectionState(tx, r.Collection)
+	return r.src.View(func(tx *storage.ReadTx) (err error) {
+		r.result.Total, _, err = r.src.Store().CollectionState(tx, r.Collection)
 		return err
 	})
 }
@@ -106,12 +106,12 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 		r.result.Skipped++
 		return nil
 	}
-	put := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.lookUpContent}
+	cmd := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.lookUpContent}
 	exists, attached, err := r.readLiveDocument(d.ID)
 	if err != nil {
 		return err
 	}
-	if exists && put.onlyMissing {
+	if exists && cmd.onlyMissing {
 		r.result.Kept++
 		return nil
 	}
@@ -122,24 +122,24 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 			}
 		}
 	}
-	r.enqueue(put)
+	r.enqueue(cmd)
 	if r.Guard != nil && (d.clusterWide || r.HadGuard != nil && r.HadGuard(d.ID)) {
 		r.guarded = append(r.guarded, d.ID)
 	}
-	for _, name := range d.series {
-		if err := r.addSeries(ctx, put, name); err != nil {
+	for _, name := range d.seriesNames {
+		if err := r.addSeries(ctx, cmd, name); err != nil {
 			return fmt.Errorf("time series %q of document %q: %w", name, d.ID, err)
 		}
 	}
-	r.fullyQueued = append(r.fullyQueued, put)
+	r.fullyQueued = append(r.fullyQueued, cmd)
 	return nil
 }
 
 // readLiveDocument reports whether the document exists in the destination, and returns its
 // attachments, so that the caller need not fetch data that is already there.
 func (r *recoverer) readLiveDocument(id string) (exists bool, attached []bundle.Attachment, err error) {
-	err = r.into.View(func(tx *storage.ReadTx) error {
-		d, found, err := r.into.Store().Get(tx, id)
+	err = r.dst.View(func(tx *storage.ReadTx) error {
+		d, found, err := r.dst.Store().Get(tx, id)
 		if exists = found || isConflict(err); err == nil {
 			attached, err = attachment.ParseList(d.Extensions.Attachments)
 		} else if exists {
@@ -155,7 +155,7 @@ func (r *recoverer) upload(ctx context.Context, h blob.Hash) error {
 	if r.contents[h] != nil {
 		return nil
 	}
-	source, err := r.from.OpenContent(h)
+	source, err := r.src.OpenContent(h)
 	if err != nil {
 		return err
 	}
@@ -180,12 +180,12 @@ func (r *recoverer) lookUpContent(h blob.Hash) (bundle.Content, bool) {
 
 // addSeries queues the entries of one time series, in commands of up to entriesMax entries. It
 // commits whenever the batch reaches batchBytesMax, so a long series spans several transactions.
-func (r *recoverer) addSeries(ctx context.Context, put *recoverCommand, name string) error {
+func (r *recoverer) addSeries(ctx context.Context, document *recoverCommand, name string) error {
 	for from, more := timeseries.InstantMin, true; more; {
-		c := &putEntriesCommand{document: put, name: name}
-		err := r.from.View(func(tx *storage.ReadTx) error {
+		c := &putEntriesCommand{document: document, name: name}
+		err := r.src.View(func(tx *storage.ReadTx) error {
 			more = false
-			for e, err := range seriesEntries(tx, r.from.Store(), put.ID, name, from, timeseries.InstantMax) {
+			for e, err := range seriesEntries(tx, r.src.Store(), document.ID, name, from, timeseries.InstantMax) {
 				if err != nil {
 					return err
 				}
@@ -223,16 +223,16 @@ func (r *recoverer) commit(ctx context.Context) error {
 		r.guarded = nil
 	}
 	if err == nil && len(r.batch.Commands) > 0 {
-		err = r.into.Do(ctx, &r.batch)
+		err = r.dst.Do(ctx, &r.batch)
 	}
 	if err != nil {
 		return err
 	}
-	for _, put := range r.fullyQueued {
+	for _, cmd := range r.fullyQueued {
 		switch {
-		case put.kept:
+		case cmd.kept:
 			r.result.Kept++
-		case put.changed:
+		case cmd.changed:
 			r.result.Restored++
 		default:
 			r.result.Unchanged++
@@ -240,7 +240,7 @@ func (r *recoverer) commit(ctx context.Context) error {
 	}
 	r.uploads.Close()
 	clear(r.contents)
-	r.batch, r.batchBytes, r.fullyQueued, r.uploads = database.Batch{}, 0, nil, r.into.NewUploads()
+	r.batch, r.batchBytes, r.fullyQueued, r.uploads = database.Batch{}, 0, nil, r.dst.NewUploads()
 	if r.Progress != nil {
 		r.Progress(r.result)
 	}

@@ -76,7 +76,7 @@ func (d *Data) Apply(ctx context.Context, options ApplyOptions) (notes []string,
 		{"subscriptions", a.restoreSubscriptions},
 		{"ETL, queue sinks and replication", a.restoreOngoingTasks},
 		{"dead letters", func(ctx context.Context) error { return deadletter.Renumber(ctx, a.DB, a.newTaskIDs) }},
-		{"tasks", a.restorePausedTasksAndBackups},
+		{"tasks", a.restorePausedTasksAndBackupTasks},
 		{"lock mode", a.restoreLockMode},
 	} {
 		if err := step.run(ctx); err != nil {
@@ -316,7 +316,7 @@ func (a *applier) encryptProgress(task state.TaskName, progress []byte) ([]byte,
 
 // restorePausedTasksAndBackupTasks pauses the tasks that were paused in the original, and recreates
 // its backup tasks, all of them paused.
-func (a *applier) restorePausedTasksAndBackups(ctx context.Context) error {
+func (a *applier) restorePausedTasksAndBackupTasks(ctx context.Context) error {
 	for _, e := range a.sortedEntries(pausedKind) {
 		task, err := decode[state.TaskName](&e)
 		if err == nil {

@@ -107,14 +107,14 @@ func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark,
 // Changed reports whether a new capture may differ from since. It reads no compare-exchange values.
 func Changed(src Source, since *Mark) (changed bool, err error) {
 	err = src.view(func(current *state.State, d *state.Database, v *values.View) error {
-		if changed = since == nil || since.databaseID != d.ID || src.Cluster.ValuesChanged(d.ID) > since.valuesIndex; changed {
+		if changed = since == nil || since.databaseID != d.ID || src.Cluster.LastValueChangeIndex(d.ID) > since.valuesIndex; changed {
 			return nil
 		}
 		if changed = src.Changes != nil && src.Changes.HasChanges(); changed {
 			return nil
 		}
 		small, err := src.listSmallEntries(current, d, v)
-		changed = !maps.Equal(hashVersions(small), since.smallEntries)
+		changed = !maps.Equal(versionsByHash(small), since.smallEntries)
 		return err
 	})
 	return changed, err
@@ -218,7 +218,7 @@ func (s *Source) decryptProgress(t state.Task) ([]byte, error) {
 }
 
 // versionsByHash returns the versions of the entries in list, using a hash of each entry's value.
-func hashVersions(list []entry) versions {
+func versionsByHash(list []entry) versions {
 	all := make(versions, len(list))
 	for i := range list {
 		sum := sha256.Sum256(list[i].Value)
@@ -260,7 +260,7 @@ func (c *capture) writeHead(d *state.Database, v *values.View, since *Mark) erro
 // writeDelta writes the entries of list that differ from before, and a removal for each entry that
 // no longer exists. It returns the versions of list.
 func (c *capture) writeDelta(list []entry, before versions) versions {
-	current := hashVersions(list)
+	current := versionsByHash(list)
 	for i := range list {
 		if id := list[i].id(); before[id] != current[id] {
 			c.out.add(&list[i])
@@ -286,7 +286,7 @@ func (c *capture) writeRemoved(before, current versions) {
 // writeValues writes the compare-exchange values and the atomic guards that differ from since, and
 // the removals. It skips the scan if no value has changed since that capture.
 func (c *capture) writeValues(v *values.View, since *Mark) error {
-	if since.values != nil && c.Cluster.ValuesChanged(since.databaseID) <= since.valuesIndex {
+	if since.values != nil && c.Cluster.LastValueChangeIndex(since.databaseID) <= since.valuesIndex {
 		c.mark.values = since.values
 		return nil
 	}

@@ -23,11 +23,11 @@ type Comparison struct {
 // as Changed, and never as Different. Atomic guards are not compared.
 func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
-		count, identities, _ := d.Counts()
+		valueCount, identityCount, _ := d.Counts()
 		index, err := v.Index()
 		// Nothing can be compared if the capture is of another database or from another Raft log.
 		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index {
-			c.Changed = count + identities
+			c.Changed = valueCount + identityCount
 			return err
 		}
 		for value, err := range v.All() {
@@ -53,10 +53,10 @@ func (d *Data) Compare(src Source) (c Comparison, err error) {
 				c.Identities++
 			}
 		}
-		if c.Different == 0 && src.Cluster.ValuesChanged(db.ID) <= d.head.Index {
-			c.Different = count - c.Values
+		if c.Different == 0 && src.Cluster.LastValueChangeIndex(db.ID) <= d.head.Index {
+			c.Different = valueCount - c.Values
 		}
-		c.Changed = max(count+identities-c.Values-c.Identities-c.Different, 0)
+		c.Changed = max(valueCount+identityCount-c.Values-c.Identities-c.Different, 0)
 		return nil
 	})
 	return c, err

@@ -88,13 +88,13 @@ func holdPositions(tx storage.Tx, store *bundle.Store) (map[string]int64, error)
 // checkIncremental returns a *FullNeededError unless the database, as seen by tx, still has all
 // changes since the end of the previous backup, and each hold is at that point. If previous is
 // zero, the backup is a full one, which is always possible.
-func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
+func checkIncremental(tx storage.Tx, db *database.DB, holds []string, previous *Point) error {
 	switch {
-	case after.IsZero():
+	case previous.IsZero():
 		return nil
-	case after.Replica != db.ID():
+	case previous.Replica != db.ID():
 		return &FullNeededError{Reason: "the last backup was made from another replica"}
-	case after.Overflow:
+	case previous.Overflow:
 		return &FullNeededError{Reason: "too many deleted documents had counters or time series left at the last backup"}
 	case len(holds) == 0:
 		return &FullNeededError{Reason: "deletes were not kept for this backup"}
@@ -108,9 +108,9 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Poi
 		return err
 	}
 	for _, hold := range holds {
-		if etag, ok := positions[hold]; !ok || purgedUpTo > after.Etag {
+		if etag, ok := positions[hold]; !ok || purgedUpTo > previous.Etag {
 			return &FullNeededError{Reason: "the deletes since the last backup are no longer known"}
-		} else if etag != after.Etag {
+		} else if etag != previous.Etag {
 			return &FullNeededError{Reason: "the database does not know the last backup in the target"}
 		}
 	}

@@ -26,16 +26,16 @@ var (
 // the catalog that a listing would return.
 type history struct {
 	archive.Catalog
-	rng    *rand.Rand
-	random *rand.ChaCha8
-	now    time.Time
-	owner  archive.Owner
+	rng      *rand.Rand
+	idRandom *rand.ChaCha8
+	now      time.Time
+	owner    archive.Owner
 	// commit times by timeline and transaction; transaction 0 is the start of the timeline
-	commits      map[string][]time.Time
-	timeline     archive.Timeline
-	shipped      storage.TxID
-	lastBackups  map[archive.Kind]*archive.Backup
-	clusterIndex uint64 // index of the last cluster data
+	commits       map[string][]time.Time
+	timeline      archive.Timeline
+	lastShippedTx storage.TxID
+	lastBackups   map[archive.Kind]*archive.Backup
+	clusterIndex  uint64 // index of the last cluster data
 	// fileCount counts the files created so far. It makes their names unique, and also serves as
 	// the ever-growing index of cluster data.
 	fileCount int
@@ -43,7 +43,7 @@ type history struct {
 
 func newHistory(seed uint64) *history {
 	h := &history{
-		rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: startTime, owner: shopOwner,
+		rng: rand.New(rand.NewPCG(seed, 0)), idRandom: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: startTime, owner: shopOwner,
 	}
 	h.commits, h.lastBackups = map[string][]time.Time{}, map[archive.Kind]*archive.Backup{}
 	h.startTimeline()
@@ -92,10 +92,10 @@ func (h *history) commit(n int) {
 func (h *history) startTimeline() {
 	h.advanceClock(time.Second)
 	h.timeline = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
-	h.timeline.Start(h.now, h.random)
+	h.timeline.Start(h.now, h.idRandom)
 	h.commits[h.timeline.Name()] = []time.Time{h.now}
 	h.commit(1)
-	h.shipped, h.lastBackups[archive.Snapshot], h.clusterIndex = h.lastTx(), nil, 0
+	h.lastShippedTx, h.lastBackups[archive.Snapshot], h.clusterIndex = h.lastTx(), nil, 0
 }
 
 func (h *history) newObject(folder string, id archive.ID) archive.Object {
@@ -119,13 +119,13 @@ func (h *history) newLogFile(o archive.Object, first, last storage.TxID) archive
 // ship adds a log file with the new transactions, and up to overlap transactions that were already
 // shipped.
 func (h *history) ship(overlap storage.TxID) {
-	if first := h.shipped + 1 - min(overlap, h.shipped); h.shipped < h.lastTx() {
+	if first := h.lastShippedTx + 1 - min(overlap, h.lastShippedTx); h.lastShippedTx < h.lastTx() {
 		log := h.currentLog()
 		log.Files = append(log.Files, h.newLogFile(h.newObject(log.Folder, ""), first, h.lastTx()))
 		slices.SortFunc(log.Files, func(a, b archive.LogFile) int {
 			return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
 		})
-		h.shipped = h.lastTx()
+		h.lastShippedTx = h.lastTx()
 	}
 }
 
@@ -142,10 +142,10 @@ func (h *history) addBackup(kind archive.Kind, full bool, concurrentCommits int)
 	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
 	parent := h.lastBackups[kind]
 	if full = full || parent == nil || !slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.ID == parent.ID }); full {
-		b.StartChain(h.now, h.random)
+		b.StartChain(h.now, h.idRandom)
 		h.Other = append(h.Other, objstore.Object{Name: archive.ReadmeName(b.Folder)})
 	} else {
-		b.Follow(&parent.Manifest, h.now, h.random)
+		b.Follow(&parent.Manifest, h.now, h.idRandom)
 	}
 	first := h.lastTx()
 	h.commit(concurrentCommits)
@@ -195,7 +195,7 @@ func (h *history) randomStep(faulty bool) {
 		h.startTimeline()
 	case n == 34: // the target was unreachable for too long, so these commits are never shipped
 		h.commit(2)
-		h.shipped = h.lastTx()
+		h.lastShippedTx = h.lastTx()
 	case n == 35: // an interrupted backup
 		before := h.lastBackups[archive.Snapshot]
 		h.deleteFiles(h.addBackup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())

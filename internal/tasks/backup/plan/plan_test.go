@@ -64,7 +64,7 @@ func TestFind_NeverSilentlySkipsADamagedBackup(t *testing.T) {
 	}
 }
 
-func TestFind_RebuildsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
+func TestFind_OmitsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
 	h := newHistory(1)
 	b := h.addBackup(archive.Snapshot, true, 0)
 	b.Indexes = []archive.Environment{{Name: "a", Parts: []archive.Part{{Object: h.newObject(b.Folder, b.ID)}}}, {Name: "b"}}

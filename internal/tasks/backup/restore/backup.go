@@ -17,7 +17,7 @@ import (
 
 // Location is an open target that holds any number of backups, together with its catalog. The
 // caller must call Close.
-type Backup struct {
+type Location struct {
 	Target  objstore.Target
 	Key     *archive.Key // nil if none was given
 	Catalog *archive.Catalog
@@ -39,77 +39,77 @@ type Options struct {
 
 // Open lists the backups at s, and reads their manifests. An empty or missing folder is not an
 // error.
-func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
+func Open(ctx context.Context, o Options, s Source) (*Location, error) {
 	if err := s.validate(); err != nil {
 		return nil, err
 	}
-	b := &Backup{source: s}
-	d, err := b.locate(ctx, o)
+	loc := &Location{source: s}
+	d, err := loc.locate(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	if text := s.BackupEncryptionSettings.Key; text != "" {
-		if b.Key, err = archive.ParseKey(text); err != nil {
+		if loc.Key, err = archive.ParseKey(text); err != nil {
 			return nil, err
 		}
 	}
-	if b.Target, err = o.Open(ctx, d); err != nil {
+	if loc.Target, err = o.Open(ctx, d); err != nil {
 		return nil, err
 	}
-	b.pin = o.Pins.acquire()
-	if b.Catalog, err = archive.List(ctx, b.Target, b.Key); err != nil {
-		return nil, errors.Join(err, b.Close())
+	loc.pin = o.Pins.acquire()
+	if loc.Catalog, err = archive.List(ctx, loc.Target, loc.Key); err != nil {
+		return nil, errors.Join(err, loc.Close())
 	}
-	return b, nil
+	return loc, nil
 }
 
 // locate returns the destination that the Source refers to. If the Source names a task, locate also
 // takes that task's key, and makes that task's database the default for SourceDatabase.
-func (b *Backup) locate(ctx context.Context, o Options) (d objstore.Destination, err error) {
+func (loc *Location) locate(ctx context.Context, o Options) (d objstore.Destination, err error) {
 	switch {
-	case b.source.FromTask == nil:
-		d, b.file, err = b.source.Destination()
+	case loc.source.FromTask == nil:
+		d, loc.file, err = loc.source.Destination()
 	case o.Task == nil:
 		err = Invalidf("FromTask needs a server")
 	default:
 		var id string
-		d, b.Key, id, err = o.Task(ctx, *b.source.FromTask)
-		b.source.SourceDatabase = cmp.Or(b.source.SourceDatabase, id)
+		d, loc.Key, id, err = o.Task(ctx, *loc.source.FromTask)
+		loc.source.SourceDatabase = cmp.Or(loc.source.SourceDatabase, id)
 	}
 	return d, err
 }
 
 // Close releases the pin and closes the connections to the target.
-func (b *Backup) Close() error {
-	b.pin.release()
-	return b.Target.Close()
+func (loc *Location) Close() error {
+	loc.pin.release()
+	return loc.Target.Close()
 }
 
 // Find returns the path to the point that the Source specifies. It returns the same errors as
 // plan.Find.
-func (b *Backup) Find() (plan.RestorePath, error) {
-	pointInTime, err := b.source.parsePointInTime()
+func (loc *Location) Find() (plan.RestorePath, error) {
+	pointInTime, err := loc.source.parsePointInTime()
 	if err != nil {
 		return plan.RestorePath{}, err
 	}
-	p, err := plan.Find(b.Catalog, plan.Request{
-		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: pointInTime, Tx: storage.TxID(b.source.Transaction),
-		LastFileName: b.selectedFileName(),
-		OrEarlier:    b.source.OrEarlier,
+	p, err := plan.Find(loc.Catalog, plan.Request{
+		Database: loc.source.SourceDatabase, Timeline: loc.source.Timeline, Time: pointInTime, Tx: storage.TxID(loc.source.Transaction),
+		LastFileName: loc.selectedFileName(),
+		OrEarlier:    loc.source.OrEarlier,
 	})
 	if err == nil {
-		b.pin.resolve(p.Last().ID)
+		loc.pin.resolve(p.Last().ID)
 	}
 	return p, err
 }
 
 // selectedFileName returns the name of the backup that the Source selects, if any. A location that
 // is a file selects that file, unless another point is given.
-func (b *Backup) selectedFileName() string {
-	if b.source.PointInTime != "" || b.source.Transaction != 0 {
+func (loc *Location) selectedFileName() string {
+	if loc.source.PointInTime != "" || loc.source.Transaction != 0 {
 		return ""
 	}
-	return cmp.Or(b.source.LastFileNameToRestore, b.file)
+	return cmp.Or(loc.source.LastFileNameToRestore, loc.file)
 }
 
 // DatabaseKey fills key with the database's own key, which encrypts the pages of a snapshot of an
@@ -118,16 +118,16 @@ func (b *Backup) selectedFileName() string {
 // A backup that is not itself encrypted cannot contain the database's key. In that case
 // BackupEncryptionSettings.Key is taken to be the database's key, and only reading the pages shows
 // whether it is right.
-func (b *Backup) DatabaseKey(p plan.RestorePath, key *[archive.KeyBytes]byte) error {
+func (loc *Location) DatabaseKey(p plan.RestorePath, key *[archive.KeyBytes]byte) error {
 	if wrapped := p.Last().DatabaseKey; len(wrapped) > 0 {
-		return b.Key.Unwrap(key, wrapped)
+		return loc.Key.Unwrap(key, wrapped)
 	}
-	if b.source.BackupEncryptionSettings.Key == "" {
+	if loc.source.BackupEncryptionSettings.Key == "" {
 		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key "+
 			"of database %q as BackupEncryptionSettings.Key",
 			p.Last().Database)
 	}
-	return ParseKey(key, b.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")
+	return ParseKey(key, loc.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")
 }
 
 // ParseKey parses the key in the named property of a request. Its error never quotes the text.
@@ -143,10 +143,10 @@ func ParseKey(key *[archive.KeyBytes]byte, text, property string) error {
 
 // ClusterData passes each file of p's cluster data to add: a full file, then deltas. There are no
 // files if the backup was taken without a cluster.
-func (b *Backup) ClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
-	key := b.decryptionKey(p.Last())
+func (loc *Location) ClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
+	key := loc.decryptionKey(p.Last())
 	for _, f := range p.Cluster {
-		data, err := archive.ReadClusterFile(ctx, b.Target, key, f)
+		data, err := archive.ReadClusterFile(ctx, loc.Target, key, f)
 		if err == nil {
 			err = add(bytes.NewReader(data))
 		}
@@ -155,7 +155,7 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.RestorePath, add func(i
 		}
 	}
 	if backupCluster := p.Last().Cluster; backupCluster != nil && len(p.Cluster) == 0 {
-		r, err := archive.OpenStream(ctx, b.Target, key, *backupCluster)
+		r, err := archive.OpenStream(ctx, loc.Target, key, *backupCluster)
 		if err != nil {
 			return err
 		}
@@ -166,9 +166,9 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.RestorePath, add func(i
 
 // LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, because the
 // restore can proceed without them and reports any data that is then missing.
-func (b *Backup) LaterClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
+func (loc *Location) LaterClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {
-		data, err := archive.ReadClusterFile(ctx, b.Target, b.decryptionKey(p.Last()), f)
+		data, err := archive.ReadClusterFile(ctx, loc.Target, loc.decryptionKey(p.Last()), f)
 		if err == nil {
 			err = add(bytes.NewReader(data))
 		}
@@ -193,13 +193,13 @@ func DrainAndCheck(r io.Reader, err error) error {
 
 // OpenExport opens the export of one of a path's logical backups. The reader ends with an
 // *archive.DamagedError if the file differs from what was written.
-func (b *Backup) OpenExport(ctx context.Context, backup *archive.Backup) (io.ReadCloser, error) {
-	return archive.OpenStream(ctx, b.Target, b.decryptionKey(backup), *backup.Export)
+func (loc *Location) OpenExport(ctx context.Context, backup *archive.Backup) (io.ReadCloser, error) {
+	return archive.OpenStream(ctx, loc.Target, loc.decryptionKey(backup), *backup.Export)
 }
 
-func (b *Backup) decryptionKey(backup *archive.Backup) *archive.Key {
+func (loc *Location) decryptionKey(backup *archive.Backup) *archive.Key {
 	if !backup.Encrypted {
 		return nil
 	}
-	return b.Key
+	return loc.Key
 }

@@ -38,11 +38,11 @@ func (e *Export) Problem() error {
 // Exports returns the backup files that no manifest names, oldest first. Files that Rookery wrote
 // are included only if the location has no manifests at all; otherwise they belong to backups that
 // never finished.
-func (b *Backup) Exports() []Export {
+func (loc *Location) Exports() []Export {
 	var all []Export
-	files := slices.Clone(b.Catalog.Other)
-	if len(b.Catalog.Backups)+len(b.Catalog.Unreadable) == 0 {
-		for _, unfinished := range b.Catalog.Unclaimed {
+	files := slices.Clone(loc.Catalog.Other)
+	if len(loc.Catalog.Backups)+len(loc.Catalog.Unreadable) == 0 {
+		for _, unfinished := range loc.Catalog.Unclaimed {
 			files = append(files, unfinished.Files...)
 		}
 	}
@@ -55,7 +55,7 @@ func (b *Backup) Exports() []Export {
 		e, base := Export{Object: o, Full: !strings.Contains(suffix, "incremental"), suffix: suffix}, path.Base(o.Name)
 		// zero if the name has no timestamp
 		e.Time, _ = time.Parse(timeLayout, base[:min(len(base), len(timeLayout))])
-		e.Database, e.Node = parseFolderName(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
+		e.Database, e.Node = parseFolderName(path.Base(cmp.Or(e.Folder(), loc.Target.Location())))
 		all = append(all, e)
 	}
 	slices.SortFunc(all, func(x, y Export) int { return cmp.Or(cmp.Compare(x.stem(), y.stem()), cmp.Compare(x.Name, y.Name)) })
@@ -81,11 +81,11 @@ func parseFolderName(folder string) (database, node string) {
 // refers to exports. It returns nil if no export matches the Source. Unless the Source names an
 // export file, backups with a manifest take precedence: FindExports also returns nil if the
 // location has one that the Source could mean.
-func (b *Backup) FindExports() ([]Export, error) {
-	source, catalog := &b.source, b.Catalog
-	name := b.selectedFileName()
+func (loc *Location) FindExports() ([]Export, error) {
+	source, catalog := &loc.source, loc.Catalog
+	name := loc.selectedFileName()
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
-	all := slices.DeleteFunc(b.Exports(), func(e Export) bool {
+	all := slices.DeleteFunc(loc.Exports(), func(e Export) bool {
 		return source.SourceDatabase != "" && !strings.EqualFold(e.Database, source.SourceDatabase)
 	})
 	last := len(all) - 1
@@ -99,7 +99,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 	if last < 0 || name == "" && hasManifest {
 		return nil, nil
 	}
-	b.pin.resolve("") // Retention does not manage exports, so there is no backup to pin.
+	loc.pin.resolve("") // Retention does not manage exports, so there is no backup to pin.
 	if source.PointInTime != "" || source.Transaction != 0 || source.Timeline != "" {
 		return nil, Invalidf("these are export files, which cannot be restored to a time or a transaction: choose one with LastFileNameToRestore")
 	}

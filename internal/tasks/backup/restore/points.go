@@ -84,9 +84,9 @@ type OfficialPoint struct {
 }
 
 // Points lists the restore points of the Source's database, or of all databases if it names none.
-func (b *Backup) Points() *Points {
-	p := &Points{Location: b.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
-	overview := plan.Points(b.Catalog)
+func (loc *Location) Points() *Points {
+	p := &Points{Location: loc.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
+	overview := plan.Points(loc.Catalog)
 	for _, err := range overview.Problems {
 		_, isKeyError := errors.AsType[*archive.KeyError](err)
 		p.Problems, p.NeedsKey = append(p.Problems, err.Error()), p.NeedsKey || isKeyError
@@ -100,14 +100,14 @@ func (b *Backup) Points() *Points {
 		})
 	}
 	p.addTimelines(overview)
-	for _, e := range b.Exports() {
+	for _, e := range loc.Exports() {
 		d := p.findOrAddDatabase("", e.Database)
 		d.Backups = append(d.Backups, BackupPoint{
 			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time,
 			NodeTag: e.Node, Bytes: e.Size, Problem: errorText(e.Problem()),
 		})
 	}
-	if wanted := b.source.SourceDatabase; wanted != "" {
+	if wanted := loc.source.SourceDatabase; wanted != "" {
 		p.Databases = slices.DeleteFunc(p.Databases, func(d *DatabasePoints) bool { return d.ID != wanted && !strings.EqualFold(d.Name, wanted) })
 	}
 	p.addOfficial()

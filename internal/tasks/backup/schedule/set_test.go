@@ -27,10 +27,10 @@ type fixture struct {
 	set *Set
 
 	mu                      sync.Mutex
-	position                string
+	savedStatus             string
 	saveCount               int
 	runs                    []string // kind and start time of each backup since the last call of wantRuns
-	failures                int      // number of upcoming backups that fail
+	failuresLeft            int      // number of upcoming backups that fail
 	partialFailure, closing bool
 	// fenced makes Confirm fail, as if another node had taken over the task.
 	fenced          bool
@@ -109,9 +109,9 @@ func (f *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
 	return nil
 }
 
-func (f *fixture) Position() (p string) { f.withLock(func() { p = f.position }); return p }
+func (f *fixture) Position() (p string) { f.withLock(func() { p = f.savedStatus }); return p }
 func (f *fixture) Advance(p string) {
-	f.withLock(func() { f.position, f.saveCount = p, f.saveCount+1 })
+	f.withLock(func() { f.savedStatus, f.saveCount = p, f.saveCount+1 })
 }
 func (*fixture) Count(int64)                {}
 func (*fixture) Report(error)               {}
@@ -165,8 +165,8 @@ func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progres
 	result = backup.Result{Full: full, Started: time.Now()}
 	r.f.withLock(func() {
 		r.f.runs = append(r.f.runs, map[bool]string{true: "full ", false: "incremental "}[full]+time.Now().UTC().Format(time.TimeOnly))
-		if r.f.failures > 0 {
-			r.f.failures, err = r.f.failures-1, errors.New("no room")
+		if r.f.failuresLeft > 0 {
+			r.f.failuresLeft, err = r.f.failuresLeft-1, errors.New("no room")
 		}
 		if r.f.partialFailure {
 			result.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
@@ -229,7 +229,7 @@ func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 // 04:00, is retried as an incremental one.
 func TestTask_RetriesWithBackoff(t *testing.T) {
 	withFixture(t, twoHourly, func(f *fixture) {
-		f.failures = 10
+		f.failuresLeft = 10
 		stop := f.startOwning()
 		f.sleepUntil("02:03:00")
 		f.wantRuns("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
@@ -248,7 +248,7 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 		if f.wantRuns("full 03:30:00"); f.status().Error != nil {
 			t.Errorf("Error after a successful backup = %v, want nil", f.status().Error)
 		}
-		f.withLock(func() { f.failures, f.partialFailure = 1, true })
+		f.withLock(func() { f.failuresLeft, f.partialFailure = 1, true })
 		f.sleepUntil("05:00:00")
 		f.wantRuns("full 04:00:00, incremental 04:00:10")
 	})
@@ -257,7 +257,7 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 // A canceled backup (01:00) is not repeated. A delayed one (02:00) starts again after the delay,
 // and no other scheduled backup starts before it. Of three manual starts, the first runs at once,
 // and the other two share one queued operation.
-func TestTask_CancelDelayAndManualStart(t *testing.T) {
+func TestTask_HandlesCancelDelayAndManualStart(t *testing.T) {
 	withFixture(t, twoHourlyAndHourly, func(f *fixture) {
 		stop := f.startOwning()
 		f.sleepUntil("01:00:30")

@@ -39,9 +39,9 @@ func findingWithoutLoss(d *archive.DamagedError) finding {
 // backup names it as its parent.
 func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
-	known := map[archive.ID]bool{}
+	listedOrReported := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {
-		known[u.ID] = true
+		listedOrReported[u.ID] = true
 		if d, ok := errors.AsType[*archive.DamagedError](u.Err); ok && u.Timeline {
 			found = append(found, findingWithoutLoss(d))
 		} else if ok {
@@ -55,14 +55,14 @@ func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.
 		if exists, err := archive.Exists(ctx, t, name); err != nil {
 			return nil, err
 		} else if id := archive.FolderID(path.Base(name)); !exists {
-			found, known[id] = append(found, manifestFinding(&archive.DamagedError{Name: name, Damage: archive.Missing}, id)), true
+			found, listedOrReported[id] = append(found, manifestFinding(&archive.DamagedError{Name: name, Damage: archive.Missing}, id)), true
 		}
 	}
 	for _, b := range c.Backups {
-		if !b.Full() && !known[b.Parent] {
+		if !b.Full() && !listedOrReported[b.Parent] {
 			found = append(found, manifestFinding(archive.MissingManifest(b.Folder, b.Parent), b.Parent))
 		}
-		known[b.ID] = true
+		listedOrReported[b.ID] = true
 		for _, f := range b.Faults {
 			found = append(found, fileFinding(f))
 		}
@@ -103,14 +103,14 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	// snapshot. If there is no snapshot, LogSince is zero, or the log begins earlier, the check
 	// starts at the first log file instead.
 	var covered storage.TxID
-	hasStart := false
+	isStartKnown := false
 	for _, b := range c.Backups {
-		if b.Timeline == log.ID.Short() && (!hasStart || !b.Time.After(e.LogSince)) {
-			covered, hasStart = max(covered, b.Documents.End.Tx), true
+		if b.Timeline == log.ID.Short() && (!isStartKnown || !b.Time.After(e.LogSince)) {
+			covered, isStartKnown = max(covered, b.Documents.End.Tx), true
 		}
 	}
 
-	if hasStart = hasStart && !e.LogSince.IsZero(); len(log.Files) > 0 && (!hasStart || log.Files[0].First <= covered) {
+	if isStartKnown = isStartKnown && !e.LogSince.IsZero(); len(log.Files) > 0 && (!isStartKnown || log.Files[0].First <= covered) {
 		covered = log.Files[0].First - 1
 	}
 	for _, f := range log.Files {

@@ -28,7 +28,7 @@ func appendAttachmentList(lists [][]byte, c *bundle.Change) [][]byte {
 // checks them against the SHA-256 hashes in the lists. It skips contents that it has verified
 // before. The caller compares the lists themselves with the running database, as part of their
 // documents.
-func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
+func (d *drill) verifyAttachments(ctx context.Context, lists [][]byte) error {
 	for _, text := range lists {
 		list, err := attachment.ParseList(text)
 		if err != nil {

@@ -89,9 +89,9 @@ type DrillResult struct {
 type drill struct {
 	DrillOptions
 	DrillResult
-	path plan.RestorePath
+	restorePath plan.RestorePath
 	// copyOptions are the options with which the restored copy is opened.
-	scratch        database.Options
+	copyOptions    database.Options
 	limiter        *objstore.Limiter
 	restored       *database.DB
 	verified       map[[32]byte]bool // hashes of the attachment contents verified so far
@@ -133,8 +133,8 @@ func (d *drill) run(ctx context.Context) (err error) {
 		}
 		err = errors.Join(err, scratchDir.close())
 	}()
-	d.scratch = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, scratchDir.copyDir())
-	d.scratch.Storage.NoMapping, d.scratch.Storage.IgnoreInvalidJournal, d.scratch.Storage.SlowIOAfter = true, false, time.Hour
+	d.copyOptions = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, scratchDir.copyDir())
+	d.copyOptions.Storage.NoMapping, d.copyOptions.Storage.IgnoreInvalidJournal, d.copyOptions.Storage.SlowIOAfter = true, false, time.Hour
 	if err := d.decideSampling(scratchDir.dir); err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 	if err := d.compareCluster(ctx); err != nil {
 		return err
 	}
-	return d.compare(ctx)
+	return d.compareDatabase(ctx)
 }
 
 func (d *drill) reportStage(stage string) {
@@ -164,11 +164,11 @@ func (d *drill) findPath(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if d.path, err = plan.Find(c, d.Request); err != nil {
+	if d.restorePath, err = plan.Find(c, d.Request); err != nil {
 		return err
 	}
-	last := d.path.Last()
-	d.Backup, d.FileName, d.Point, d.Notes = last.ID, last.FileName(), d.path.Point, d.path.Notes
+	last := d.restorePath.Last()
+	d.Backup, d.FileName, d.Point, d.Notes = last.ID, last.FileName(), d.restorePath.Point, d.restorePath.Notes
 	if !last.Encrypted {
 		d.Key = nil
 	}
@@ -185,12 +185,12 @@ func (d *drill) findPath(ctx context.Context) error {
 func (d *drill) decideSampling(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
-	needed := restore.RequiredBytes(d.path)
-	if d.path.Last().Kind == archive.Logical {
+	needed := restore.RequiredBytes(d.restorePath)
+	if d.restorePath.Last().Kind == archive.Logical {
 		needed = max(needed, d.DB.DiskBytes())
-	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
+	} else if d.restorePath.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
 		d.Sampled, needed = true, 0
-		for _, f := range d.path.Log.Files {
+		for _, f := range d.restorePath.Log.Files {
 			needed += 8 * f.Size // a rough estimate: the replayed log takes space both as journals and as pages
 		}
 	}
@@ -205,33 +205,33 @@ func (d *drill) decideSampling(dir string) error {
 // case the plan has only an upper bound, and restore records the actual transaction in d.Point.
 func (d *drill) restore(ctx context.Context) (err error) {
 	switch {
-	case d.path.Last().Kind == archive.Logical:
+	case d.restorePath.Last().Kind == archive.Logical:
 		var files []logical.File
-		for _, b := range d.path.Backups {
+		for _, b := range d.restorePath.Backups {
 			files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, d.Target, d.Key, *b.Export) })
 		}
-		if d.restored, err = database.Open(d.scratch); err != nil {
+		if d.restored, err = database.Open(d.copyOptions); err != nil {
 			return err
 		}
 		return logical.Restore(ctx, d.restored, logical.RestoreOptions{}, files...)
 	case d.Sampled:
 		b, err := browse.Open(ctx, browse.Options{
-			Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch,
+			Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.restorePath, Database: d.copyOptions,
 		})
 		if err != nil {
 			return err
 		}
 		d.restored = b.DB
 	default:
-		if _, err := restore.Files(ctx, d.Target, d.path, d.Key, d.scratch.FS, d.scratch.Dir, nil); err != nil {
+		if _, err := restore.Files(ctx, d.Target, d.restorePath, d.Key, d.copyOptions.FS, d.copyOptions.Dir, nil); err != nil {
 			return err
 		}
-		if d.restored, err = database.OpenReadOnly(d.scratch); err != nil {
+		if d.restored, err = database.OpenReadOnly(d.copyOptions); err != nil {
 			return err
 		}
 	}
 	tx := d.restored.Env().LastCommit().Tx
-	if tx != d.Point.Tx && d.path.Log.NotAfter.IsZero() {
+	if tx != d.Point.Tx && d.restorePath.Log.NotAfter.IsZero() {
 		return mismatchf("it ends with transaction %d instead of %d", tx, d.Point.Tx)
 	}
 	d.Point.Tx = tx
@@ -246,8 +246,8 @@ func (d *drill) checkAllPages() error {
 	if err := checkPages(d.restored.Env()); err != nil {
 		return err
 	}
-	for _, e := range d.path.Indexes {
-		o := &d.scratch
+	for _, e := range d.restorePath.Indexes {
+		o := &d.copyOptions
 		env, err := storage.Open(storage.Options{
 			FS: o.FS, Dir: database.IndexDir(o.Dir, e.Name), Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
 			NoMapping: true, ManualFlush: true, SlowIOAfter: o.Storage.SlowIOAfter, JournalBytesMin: o.Storage.JournalBytesMin,
@@ -281,7 +281,7 @@ func checkPages(env *storage.Env) error {
 // has any, and otherwise from the last backup.
 func (d *drill) compareCluster(ctx context.Context) error {
 	var data clusterdata.Data
-	for _, f := range d.path.Cluster {
+	for _, f := range d.restorePath.Cluster {
 		b, err := archive.ReadClusterFile(ctx, d.Target, d.Key, f)
 		if err == nil {
 			err = data.Add(bytes.NewReader(b))
@@ -290,7 +290,7 @@ func (d *drill) compareCluster(ctx context.Context) error {
 			return err
 		}
 	}
-	if backupCluster := d.path.Last().Cluster; len(d.path.Cluster) == 0 {
+	if backupCluster := d.restorePath.Last().Cluster; len(d.restorePath.Cluster) == 0 {
 		if backupCluster == nil {
 			return nil
 		}
@@ -316,8 +316,8 @@ func (d *drill) compareCluster(ctx context.Context) error {
 // compareDatabase compares the copy with the running database, up to the backup's last etag. Etags
 // are meaningful only within one replica's history. If the backup is not part of this replica's
 // history, compareDatabase only sets d.unprovenReason.
-func (d *drill) compare(ctx context.Context) error {
-	last := d.path.Last()
+func (d *drill) compareDatabase(ctx context.Context) error {
+	last := d.restorePath.Last()
 	var backupEnd logical.Point
 	var err error
 	if last.Kind == archive.Logical {

@@ -226,7 +226,7 @@ func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f.mustProve() // the exception: the drill of an empty database passes although it compares nothing
 	f.putDocument("a", `{}`)
 	f.takeSnapshot(true)
-	other := backuptest.Open(t, f.temp, "other")
+	other := backuptest.Open(t, f.scratchFS, "other")
 	if r, err := f.drill(func(o *verify.DrillOptions) { o.DB = other }); err != nil || r.Proven || !strings.Contains(r.Summary, "another replica") {
 		t.Error(r.Summary)
 	}
@@ -261,16 +261,16 @@ func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 	f := newFixture(t, 4, false)
 	f.makeChanges(10)
 	f.takeSnapshot(true)
-	noError(t, f.temp.MkdirAll(verify.ScratchDir("temp", owner)+"/copy/journals")) // left by a crash
+	noError(t, f.scratchFS.MkdirAll(verify.ScratchDir("temp", owner)+"/copy/journals")) // left by a crash
 	for _, stage := range []string{"Restoring", "Checking", "Comparing"} {
 		ctx, cancel := context.WithCancel(t.Context())
-		r, err := verify.Drill(ctx, verify.DrillOptions{Target: f.target, Owner: owner, DB: f.db, FS: f.temp, TempDir: "temp", Progress: func(current string) {
+		r, err := verify.Drill(ctx, verify.DrillOptions{Target: f.target, Owner: owner, DB: f.db, FS: f.scratchFS, TempDir: "temp", Progress: func(current string) {
 			if current == stage {
 				cancel()
 			}
 		}})
 		cancel()
-		if !errors.Is(err, context.Canceled) || r.Proven || len(must(f.temp.List("temp"))) > 0 {
+		if !errors.Is(err, context.Canceled) || r.Proven || len(must(f.scratchFS.List("temp"))) > 0 {
 			t.Errorf("canceled in stage %s: Drill() = %v, want context.Canceled and no scratch files", stage, err)
 		}
 	}
@@ -321,7 +321,7 @@ func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 		f.cluster = backuptest.Cluster(t, "shop")
 		f.putDocument("a", `{"Text":"`+text+`"}`)
 		f.backup(kind, true)
-		disk := smallDisk{FS: f.temp, free: 1 << 30, onWrite: func(b []byte) {
+		disk := smallDisk{FS: f.scratchFS, free: 1 << 30, onWrite: func(b []byte) {
 			if bytes.Contains(b, []byte(text)) {
 				t.Errorf("a drill of a backup of kind %s writes clear text", kind)
 			}

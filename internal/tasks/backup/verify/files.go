@@ -146,8 +146,8 @@ func findingNames(findings []finding) map[string]bool {
 // readFiles reads the files after o.Cursor, in the order of their names, until o.BudgetBytes is
 // used up, and returns a finding for each one that does not match its hash. It skips the files in
 // alreadyFound, and updates the counters and the cursor in r.
-func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
-	all, skip := hashedObjects(c), findingNames(known)
+func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Catalog, alreadyFound []finding, o Options) ([]finding, error) {
+	all, skip := hashedObjects(c), findingNames(alreadyFound)
 	for _, file := range all {
 		r.TotalFiles, r.TotalBytes = r.TotalFiles+1, r.TotalBytes+file.Size
 	}

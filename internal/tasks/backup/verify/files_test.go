@@ -19,7 +19,7 @@ import (
 // newFixtureWithAllFileKinds returns a fixture whose target has every kind of file. It has four
 // snapshots, of which 0 and 3 are full, and 1 and 2 are incremental. Each is followed by two log
 // files and one file of cluster data. It also has a full and an incremental logical backup.
-func newFullFixture(t *testing.T, encrypted bool) *fixture {
+func newFixtureWithAllFileKinds(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
 	f.cluster, f.expect.LogSince = backuptest.Cluster(t, "shop"), time.Now()
@@ -68,7 +68,7 @@ func (f *fixture) corrupt(b []byte, names []string) []byte {
 
 func TestFiles_DetectsEachFault(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
-		f := newFullFixture(t, encrypted)
+		f := newFixtureWithAllFileKinds(t, encrypted)
 		if r := f.verify(); r.Err() != nil || len(r.Warnings) > 0 || r.Files != r.TotalFiles || r.Files == 0 {
 			t.Fatalf("Files() without a fault = %+v, want all files read and no problems", r)
 		}
@@ -99,8 +99,8 @@ func TestFiles_DetectsEachFault(t *testing.T) {
 // The subtests reuse the fixture to check the cursor, and to check that neither a faulty download
 // nor concurrent retention is reported as damage. The last subtest deletes some of the expired
 // files during one call to the target; the later the call, the more files it deletes.
-func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
-	f := newFullFixture(t, false)
+func TestFiles_ReportsAffectedRestorePointsAndNoFalseDamage(t *testing.T) {
+	f := newFixtureWithAllFileKinds(t, false)
 	c := must(archive.List(t.Context(), f.target, nil))
 	snapshots := slices.DeleteFunc(c.Backups, func(b *archive.Backup) bool { return b.Kind != archive.Snapshot })
 	log, end := c.Logs[0].Files, func(i int) uint64 { return uint64(snapshots[i].Documents.End.Tx) }

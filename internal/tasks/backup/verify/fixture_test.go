@@ -58,17 +58,17 @@ func iterations(variable string, short, normal int) int {
 // fixture is a database with a minimal backup writer of its own, so that a test can produce faulty
 // backups.
 type fixture struct {
-	t        testing.TB
-	rng      *mathrand.Rand
-	db       *database.DB
-	cluster  *cluster.Cluster // may be nil
-	target   *targettest.Memory
-	key      *archive.Key
-	temp     vfs.FS
-	timeline archive.Timeline
-	hold     *storage.LogHold
+	t         testing.TB
+	rng       *mathrand.Rand
+	db        *database.DB
+	cluster   *cluster.Cluster // may be nil
+	target    *targettest.Memory
+	key       *archive.Key
+	scratchFS vfs.FS
+	timeline  archive.Timeline
+	logHold   *storage.LogHold
 	// clusterMark is where the last shipCluster left off, so that the next one writes a delta.
-	mark *clusterdata.Mark
+	clusterMark *clusterdata.Mark
 	// clusterIndex is the index of the last file that shipCluster wrote.
 	clusterIndex  uint64
 	lastManifests map[archive.Kind]*archive.Manifest
@@ -80,7 +80,7 @@ type fixture struct {
 
 func newFixture(t testing.TB, seed uint64, encrypted bool, configure ...func(*database.Options)) *fixture {
 	t.Helper()
-	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), temp: memfs.New(), lastManifests: map[archive.Kind]*archive.Manifest{}}
+	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), scratchFS: memfs.New(), lastManifests: map[archive.Kind]*archive.Manifest{}}
 	f.db = backuptest.Open(t, memfs.New(), "shop", append(configure, func(o *database.Options) {
 		if encrypted {
 			f.key = archive.NewKey(&[archive.KeyBytes]byte{7})
@@ -202,7 +202,7 @@ func (f *fixture) takeLogicalBackup(full bool) *archive.Manifest {
 
 // startLog starts log shipping at the last commit.
 func (f *fixture) startLog() {
-	f.hold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
+	f.logHold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
 	noError(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))
 }
 
@@ -211,7 +211,7 @@ func (f *fixture) startLog() {
 func (f *fixture) shipLog() archive.LogFile {
 	w := archive.NewLogWriter(archive.Packing{Key: f.key})
 	var last storage.LogPoint
-	for r, err := range f.hold.Records() {
+	for r, err := range f.logHold.Records() {
 		noError(f.t, errors.Join(err, w.Add(r)))
 		last = r.LogPoint
 	}
@@ -222,7 +222,7 @@ func (f *fixture) shipLog() archive.LogFile {
 	file.AfterGap = f.expect.Tx+1 != file.First
 	file.Name = f.timeline.LogName(file)
 	f.putObject(file.Object, b)
-	noError(f.t, f.hold.Advance(last))
+	noError(f.t, f.logHold.Advance(last))
 	f.expect.Timeline, f.expect.Tx = f.timeline.Name(), last.Tx
 	return file
 }
@@ -231,12 +231,12 @@ func (f *fixture) shipLog() archive.LogFile {
 // log. The first file has all the data, and later ones are deltas.
 func (f *fixture) shipCluster() {
 	var data bytes.Buffer
-	delta := f.mark != nil
-	if f.mark = must(clusterdata.Capture(f.clusterSource(), f.mark, 0, &data)); f.mark.Index() == f.clusterIndex {
+	delta := f.clusterMark != nil
+	if f.clusterMark = must(clusterdata.Capture(f.clusterSource(), f.clusterMark, 0, &data)); f.clusterMark.Index() == f.clusterIndex {
 		f.t.Fatal("the cluster has not changed")
 	}
 	file, b, err := f.timeline.PackCluster(archive.ClusterFile{
-		Index: f.mark.Index(), Previous: f.clusterIndex, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,
+		Index: f.clusterMark.Index(), Previous: f.clusterIndex, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,
 	},
 		data.Bytes(), archive.Packing{Key: f.key})
 	noError(f.t, err)
@@ -247,12 +247,12 @@ func (f *fixture) shipCluster() {
 // drill runs a drill, and checks that it leaves no files behind.
 func (f *fixture) drill(configure ...func(*verify.DrillOptions)) (verify.DrillResult, error) {
 	f.t.Helper()
-	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.clusterSource(), FS: f.temp, TempDir: "temp", BytesPerSecond: -1}
+	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.clusterSource(), FS: f.scratchFS, TempDir: "temp", BytesPerSecond: -1}
 	for _, c := range configure {
 		c(&o)
 	}
 	r, err := verify.Drill(f.t.Context(), o)
-	if left, _ := f.temp.List("temp"); len(left) > 0 || err != nil && r.Proven {
+	if left, _ := f.scratchFS.List("temp"); len(left) > 0 || err != nil && r.Proven {
 		f.t.Fatalf("Drill() = %v, proven %t, remaining files %q; want no files, and no proof after an error", err, r.Proven, left)
 	}
 	return r, err

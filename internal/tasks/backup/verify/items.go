@@ -51,7 +51,7 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 			err = d.compareItem(&items[i], backupEtag)
 		}
 		if err == nil {
-			err = d.verifyContents(ctx, lists)
+			err = d.verifyAttachments(ctx, lists)
 		}
 		if err != nil {
 			return err

@@ -145,7 +145,7 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64
 			err = d.checkUnmatched(copied, backupEtag)
 		}
 		if err == nil {
-			err = d.verifyContents(ctx, lists)
+			err = d.verifyAttachments(ctx, lists)
 		}
 		if err != nil {
 			return err

@@ -8,11 +8,11 @@ import (
 // Consumers returns the drivers with which the queue sinks of this build can read from message
 // brokers.
 func Consumers() consume.Drivers {
-	all, b := consume.Drivers{}, any(includedDrivers{})
-	if provider, ok := b.(interface{ kafkaConsumer() consume.Driver }); ok {
+	all, included := consume.Drivers{}, any(includedDrivers{})
+	if provider, ok := included.(interface{ kafkaConsumer() consume.Driver }); ok {
 		all[load.Kafka] = provider.kafkaConsumer()
 	}
-	if provider, ok := b.(interface{ rabbitmqConsumer() consume.Driver }); ok {
+	if provider, ok := included.(interface{ rabbitmqConsumer() consume.Driver }); ok {
 		all[load.RabbitMQ] = provider.rabbitmqConsumer()
 	}
 	return all

@@ -11,29 +11,29 @@ type includedDrivers struct{}
 
 // All returns the destinations of this build.
 func All() load.Drivers {
-	all, b := load.Drivers{}, any(includedDrivers{})
-	if provider, ok := b.(interface{ rookery() load.Driver }); ok {
+	all, included := load.Drivers{}, any(includedDrivers{})
+	if provider, ok := included.(interface{ rookery() load.Driver }); ok {
 		all[load.Rookery] = provider.rookery()
 	}
-	if provider, ok := b.(interface{ postgres() load.Driver }); ok {
+	if provider, ok := included.(interface{ postgres() load.Driver }); ok {
 		all[load.PostgreSQL] = provider.postgres()
 	}
-	if provider, ok := b.(interface{ mysql() load.Driver }); ok {
+	if provider, ok := included.(interface{ mysql() load.Driver }); ok {
 		all[load.MySQL] = provider.mysql()
 	}
-	if provider, ok := b.(interface{ sqlserver() load.Driver }); ok {
+	if provider, ok := included.(interface{ sqlserver() load.Driver }); ok {
 		all[load.SQLServer] = provider.sqlserver()
 	}
-	if provider, ok := b.(interface{ parquet() load.Driver }); ok {
+	if provider, ok := included.(interface{ parquet() load.Driver }); ok {
 		all[load.Parquet] = provider.parquet()
 	}
-	if provider, ok := b.(interface{ elasticsearch() load.Driver }); ok {
+	if provider, ok := included.(interface{ elasticsearch() load.Driver }); ok {
 		all[load.Elasticsearch] = provider.elasticsearch()
 	}
-	if provider, ok := b.(interface{ kafka() load.Driver }); ok {
+	if provider, ok := included.(interface{ kafka() load.Driver }); ok {
 		all[load.Kafka] = provider.kafka()
 	}
-	if provider, ok := b.(interface{ rabbitmq() load.Driver }); ok {
+	if provider, ok := included.(interface{ rabbitmq() load.Driver }); ok {
 		all[load.RabbitMQ] = provider.rabbitmq()
 	}
 	return all

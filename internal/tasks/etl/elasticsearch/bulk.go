@@ -19,14 +19,14 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	r, refused := batch.(rendered), map[int]error{}
 	for _, name := range slices.Sorted(maps.Keys(r)) {
 		ops := r[name]
-		field, err := d.prepare(ctx, ops.index)
+		idField, err := d.prepareIndex(ctx, ops.index)
 		if err != nil {
 			return err
 		}
 		if err := d.send(ctx, ops.index, ops.entries, refused); err != nil {
 			return err
 		}
-		for _, query := range ops.outdatedQueries(field, refused) {
+		for _, query := range ops.outdatedQueries(idField, refused) {
 			if err := d.deleteMatching(ctx, ops.index, query); err != nil {
 				return err
 			}

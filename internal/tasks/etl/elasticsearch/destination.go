@@ -85,12 +85,12 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Reachable: true, Server: product, Guarantee: load.Idempotent}
 	for _, name := range slices.Sorted(maps.Keys(d.indexes)) {
 		idx := d.indexes[name]
-		_, err := d.findField(ctx, idx)
-		isNew := httpStatus(err) == http.StatusNotFound
-		if err != nil && !isNew {
+		_, err := d.findIDField(ctx, idx)
+		isMissing := httpStatus(err) == http.StatusNotFound
+		if err != nil && !isMissing {
 			report.Missing = append(report.Missing, fmt.Sprintf("Index %s cannot be used: %v.", name, err))
 		}
-		if missing := d.missingPrivileges(ctx, idx, isNew); len(missing) > 0 {
+		if missing := d.missingPrivileges(ctx, idx, isMissing); len(missing) > 0 {
 			report.Missing = append(report.Missing,
 				fmt.Sprintf("The account lacks the privileges %s on index %s: add them to its role.", strings.Join(missing, ", "), name))
 		}
@@ -100,12 +100,12 @@ func (d *destination) Check(ctx context.Context) load.Report {
 
 // missingPrivileges returns the privileges that the account lacks on an index. It returns none if
 // the server cannot report them, as without security and in OpenSearch.
-func (d *destination) missingPrivileges(ctx context.Context, idx index, isNew bool) []string {
+func (d *destination) missingPrivileges(ctx context.Context, idx index, mustCreate bool) []string {
 	needed := []string{"index", "view_index_metadata"}
 	if !idx.insertOnly {
 		needed = append(needed, "delete", "read", "maintenance")
 	}
-	if isNew {
+	if mustCreate {
 		needed = append(needed, "create_index")
 	}
 	var response struct{ Index map[string]map[string]bool }

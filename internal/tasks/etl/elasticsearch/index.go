@@ -41,18 +41,18 @@ func (d *destination) newIndex(name string) (index, error) {
 
 // prepareIndex creates an index, or the mapping of its ID property, if it is missing. It returns
 // the keyword field that holds document IDs.
-func (d *destination) prepare(ctx context.Context, idx index) (string, error) {
+func (d *destination) prepareIndex(ctx context.Context, idx index) (string, error) {
 	if field, ok := d.idFields[idx.name]; ok {
 		return field, nil
 	}
 	mapping := object{"properties": object{idx.idProperty: object{"type": "keyword"}}}
-	field, err := d.findField(ctx, idx)
+	field, err := d.findIDField(ctx, idx)
 	switch {
 	case httpStatus(err) == http.StatusNotFound:
 		err = d.client.do(ctx, http.MethodPut, idx.path(""), marshal(object{"mappings": mapping}), nil)
 		// another transform has just created it
 		if serverErr, ok := errors.AsType[*serverError](err); ok && serverErr.Type == "resource_already_exists_exception" {
-			field, err = d.findField(ctx, idx)
+			field, err = d.findIDField(ctx, idx)
 		}
 	case err == nil && field == "":
 		err = d.client.do(ctx, http.MethodPut, idx.path("/_mapping"), marshal(mapping), nil)
@@ -67,7 +67,7 @@ func (d *destination) prepare(ctx context.Context, idx index) (string, error) {
 // findIDField returns the field in which a document ID can be searched for exactly, which must have
 // the type keyword. That is the ID property itself or its subfield ".keyword". It returns "" if the
 // index does not have the property yet.
-func (d *destination) findField(ctx context.Context, idx index) (string, error) {
+func (d *destination) findIDField(ctx context.Context, idx index) (string, error) {
 	var response struct {
 		Fields map[string]map[string]struct{}
 	}

@@ -71,7 +71,7 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 		indexes[idx.name] = idx
 	}
 	replaces := func(idx index) bool { return c.Replaces && !c.Revision && !idx.insertOnly }
-	counts := map[string]int{}
+	entryCounts := map[string]int{}
 	for _, row := range c.Rows {
 		idx, ok := indexes[strings.ToLower(row.Target)]
 		if !ok {
@@ -86,8 +86,8 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 			version = ""
 		}
 		ops := r.getOrAdd(idx)
-		ops.entries = append(ops.entries, entry{change: i, id: entryID(id, version, counts[idx.name]), source: body.Text()})
-		counts[idx.name]++
+		ops.entries = append(ops.entries, entry{change: i, id: entryID(id, version, entryCounts[idx.name]), source: body.Text()})
+		entryCounts[idx.name]++
 	}
 	for _, idx := range indexes {
 		if replaces(idx) {
@@ -121,28 +121,28 @@ func entryID(document, version string, n int) string {
 // no longer produce. Each query matches the entries that have one of the documents' IDs in idField,
 // except for the entries of this batch. Refused changes are skipped, and keep their earlier
 // entries. A document is never split across queries.
-func (o *indexOps) outdatedQueries(field string, refused map[int]error) (queries []object) {
+func (o *indexOps) outdatedQueries(idField string, refused map[int]error) (queries []object) {
 	entryIDs := map[int][]string{}
 	for _, e := range o.entries {
 		entryIDs[e.change] = append(entryIDs[e.change], e.id)
 	}
-	documents, kept := []string{}, []string{}
+	documents, keptEntries := []string{}, []string{}
 	flush := func() {
 		if len(documents) > 0 {
 			queries = append(queries, object{
-				"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}},
+				"bool": object{"filter": object{"terms": object{idField: documents}}, "must_not": object{"ids": object{"values": keptEntries}}},
 			})
 		}
-		documents, kept = []string{}, []string{}
+		documents, keptEntries = []string{}, []string{}
 	}
 	for _, i := range slices.Sorted(maps.Keys(o.replaced)) {
 		if refused[i] != nil {
 			continue
 		}
-		if len(documents) == hitsMax || len(kept)+len(entryIDs[i]) > hitsMax {
+		if len(documents) == hitsMax || len(keptEntries)+len(entryIDs[i]) > hitsMax {
 			flush()
 		}
-		documents, kept = append(documents, o.replaced[i]), append(kept, entryIDs[i]...)
+		documents, keptEntries = append(documents, o.replaced[i]), append(keptEntries, entryIDs[i]...)
 	}
 	flush()
 	return queries

@@ -39,8 +39,8 @@ func (d *Definition) checkTransforms() error {
 // errors.
 func (t *Transform) check(property string) error {
 	switch {
-	case len(t.Name) > NameBytesMax:
-		return invalidf(property+".Name", "it is longer than %d bytes", NameBytesMax)
+	case len(t.Name) > TransformNameBytesMax:
+		return invalidf(property+".Name", "it is longer than %d bytes", TransformNameBytesMax)
 	case t.ApplyToAllDocuments && len(t.Collections) > 0:
 		return invalidf(property, "use either Collections or ApplyToAllDocuments")
 	case !t.ApplyToAllDocuments && len(t.Collections) == 0:
@@ -120,8 +120,8 @@ func checkName(property, name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
 		return invalidf(property, "it must not be empty")
-	case len(name) > TargetBytesMax:
-		return invalidf(property, "it is longer than %d bytes", TargetBytesMax)
+	case len(name) > TargetNameBytesMax:
+		return invalidf(property, "it is longer than %d bytes", TargetNameBytesMax)
 	case strings.ContainsFunc(name, unicode.IsControl):
 		return invalidf(property, "%q has a control character", name)
 	}

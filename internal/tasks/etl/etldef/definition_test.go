@@ -42,7 +42,7 @@ func TestCheck_NamesTheInvalidProperty(t *testing.T) {
 	check(minimalProperties+`,"EtlType":"Olap","Format":"Csv"`, "use Parquet")
 }
 
-func TestParse_FillsInNames(t *testing.T) {
+func TestParse_FillsInDefaults(t *testing.T) {
 	d, err := etldef.Parse([]byte("{" + minimalProperties + "}"))
 	if err != nil || d.Transforms[0].Name != "Script #1" || !d.QuoteTables {
 		t.Fatalf("Parse() = %+v, %v; want the default name and QuoteTables", d, err)

@@ -10,10 +10,10 @@ const (
 	// TargetsMax bounds the tables, indexes and queues that a task declares.
 	TargetsMax = 256
 	// TransformNameBytesMax bounds the name of a transform.
-	NameBytesMax = 128
+	TransformNameBytesMax = 128
 	// TargetNameBytesMax bounds the names of tables, indexes and queues, and also of columns and
 	// collections.
-	TargetBytesMax = 255
+	TargetNameBytesMax = 255
 	// timeoutSecondsMax limits the timeouts of a definition to one day.
 	timeoutSecondsMax = 24 * 60 * 60
 )

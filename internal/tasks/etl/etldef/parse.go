@@ -82,14 +82,14 @@ func (d *Definition) Select(name string) ([]Transform, error) {
 	if name == "" {
 		return d.Transforms, nil
 	}
-	var others []string
+	var names []string
 	for _, t := range d.Transforms {
 		if strings.EqualFold(t.Name, name) {
 			return []Transform{t}, nil
 		}
-		others = append(others, t.Name)
+		names = append(names, t.Name)
 	}
 	return nil, fault.Errorf(fault.NotFound,
 		"transform %.200q does not exist: the task has %s",
-		name, strings.Join(others, ", "))
+		name, strings.Join(names, ", "))
 }

@@ -18,14 +18,14 @@ type consumer struct {
 	*settings
 	options consume.Options
 
-	reader *kgo.Client
+	client *kgo.Client
 	topics map[string]*topic
 	// markers has a consume.Message with Marker set for each partition that had no stored offset.
 	// Receive returns them before any records, so that the sink stores the offset at which the
 	// partition starts.
-	markers     []consume.Message
-	refreshedAt time.Time
-	warned      bool // the last commit to the consumer group failed, so further failures are not logged
+	markers         []consume.Message
+	refreshedAt     time.Time
+	isCommitFailing bool // the last commit to the consumer group failed, so further failures are not logged
 }
 
 // topic is the consumer's progress in one topic.
@@ -70,7 +70,7 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
-	c.reader, err = c.newClient(
+	c.client, err = c.newClient(
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
 		// An offset that is out of range must cause an error instead of a silent reset, so that the
 		// next Open reports the missing records.
@@ -101,7 +101,7 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	}
 	pollCtx, cancel := context.WithDeadline(ctx, c.refreshedAt.Add(refreshInterval))
 	defer cancel()
-	fetches := c.reader.PollRecords(pollCtx, consume.BatchMax)
+	fetches := c.client.PollRecords(pollCtx, consume.BatchMax)
 	for _, fetchErr := range fetches.Errors() {
 		if !errors.Is(fetchErr.Err, pollCtx.Err()) {
 			return consume.Batch{}, cmp.Or(ctx.Err(), topicError(fetchErr.Topic, "Read", fetchErr.Err))
@@ -151,8 +151,8 @@ func newMessage(r *kgo.Record, logID string) consume.Message {
 
 // Close closes the client.
 func (c *consumer) Close() {
-	if c.reader != nil {
-		c.reader.Close()
-		c.reader = nil
+	if c.client != nil {
+		c.client.Close()
+		c.client = nil
 	}
 }

@@ -49,11 +49,11 @@ func (d *destination) transactionalID() string {
 	return cmp.Or(d.parsedOptions["transactional.id"], "rookery") + "-" + d.options.Task
 }
 
-func (d *destination) messageBytes() int {
+func (d *destination) messageBytesMax() int {
 	return d.intOption("message.max.bytes", messageBytesDefault)
 }
 
-func (d *destination) timeout() time.Duration {
+func (d *destination) transactionTimeout() time.Duration {
 	return time.Duration(d.intOption("transaction.timeout.ms", int(transactionTimeoutDefault.Milliseconds()))) * time.Millisecond
 }
 
@@ -72,8 +72,8 @@ func (d *destination) producerOptions() []kgo.Opt {
 		hasher = func(key []byte, partitions int) int { return int(crc32.ChecksumIEEE(key) % uint32(partitions)) }
 	}
 	all := []kgo.Opt{
-		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.timeout()),
-		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.parsedOptions["compression.type"]]),
+		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.transactionTimeout()),
+		kgo.ProducerBatchMaxBytes(int32(d.messageBytesMax())), kgo.ProducerBatchCompression(codecs[d.parsedOptions["compression.type"]]),
 		kgo.ProducerLinger(time.Duration(d.intOption("linger.ms", 5)) * time.Millisecond),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
 		kgo.MetadataMinAge(250 * time.Millisecond), // so that a newly created topic is found quickly
@@ -109,7 +109,7 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 // withTimeout runs work with the transaction timeout. When that expires it closes the producer,
 // because records in flight ignore the context.
 func (d *destination) withTimeout(ctx context.Context, work func(context.Context) error) error {
-	timeoutCtx, cancel := context.WithTimeout(ctx, d.timeout())
+	timeoutCtx, cancel := context.WithTimeout(ctx, d.transactionTimeout())
 	defer cancel()
 	producer, closed := d.producer, make(chan struct{})
 	stop := context.AfterFunc(timeoutCtx, func() { producer.Close(); close(closed) })
@@ -119,7 +119,7 @@ func (d *destination) withTimeout(ctx context.Context, work func(context.Context
 	}
 	<-closed
 	d.producer = nil
-	return cmp.Or(ctx.Err(), fmt.Errorf("no answer from Kafka within %s", d.timeout()))
+	return cmp.Or(ctx.Err(), fmt.Errorf("no answer from Kafka within %s", d.transactionTimeout()))
 }
 
 // Load sends the events of a batch in one transaction.

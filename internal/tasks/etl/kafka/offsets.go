@@ -30,7 +30,7 @@ const (
 // refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
 // except on the first call.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
-	cluster, err := describeTopics(ctx, c.reader, c.options.Queues)
+	cluster, err := describeTopics(ctx, c.client, c.options.Queues)
 	if err != nil {
 		return err
 	}
@@ -91,11 +91,11 @@ func (c *consumer) assign(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	first, err := c.listOffsets(ctx, partitions, earliestTimestamp)
+	firstOffsets, err := c.listOffsets(ctx, partitions, earliestTimestamp)
 	if err != nil {
 		return err
 	}
-	end, err := c.listOffsets(ctx, partitions, latestTimestamp)
+	endOffsets, err := c.listOffsets(ctx, partitions, latestTimestamp)
 	if err != nil {
 		return err
 	}
@@ -106,36 +106,36 @@ func (c *consumer) assign(
 	if err != nil {
 		return err
 	}
-	from := map[string]map[int32]kgo.Offset{}
+	startOffsets := map[string]map[int32]kgo.Offset{}
 	for _, tp := range partitions {
 		t := c.topics[tp.topic]
 		next, isStored := stored[tp.topic].Next[tp.partition]
 		if isStored = isStored && stored[tp.topic].Log == t.logID; !isStored {
 			var inGroup bool
 			if next, inGroup = groupOffsets[tp]; !inGroup && newTopics[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
-				next = end[tp]
+				next = endOffsets[tp]
 			}
-			next = min(max(next, first[tp]), end[tp])
+			next = min(max(next, firstOffsets[tp]), endOffsets[tp])
 			c.markers = append(c.markers, consume.Message{
 				Queue: tp.topic, Marker: true, Place: &consume.Position{Log: t.logID, Partition: tp.partition, Offset: next - 1},
 			})
 		}
-		if next > end[tp] {
+		if next > endOffsets[tp] {
 			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, "+
 				"so Kafka has lost records: restart the task from beginning or latest",
-				tp.partition, tp.topic, end[tp], next)
+				tp.partition, tp.topic, endOffsets[tp], next)
 		}
-		if next < first[tp] {
+		if next < firstOffsets[tp] {
 			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", tp.topic,
-				"partition", tp.partition, "count", first[tp]-next)
-			next = first[tp]
+				"partition", tp.partition, "count", firstOffsets[tp]-next)
+			next = firstOffsets[tp]
 		}
-		if from[tp.topic] == nil {
-			from[tp.topic] = map[int32]kgo.Offset{}
+		if startOffsets[tp.topic] == nil {
+			startOffsets[tp.topic] = map[int32]kgo.Offset{}
 		}
-		from[tp.topic][tp.partition], t.partitions[tp.partition] = kgo.NewOffset().At(next), &partition{next: next, end: end[tp], committed: -1}
+		startOffsets[tp.topic][tp.partition], t.partitions[tp.partition] = kgo.NewOffset().At(next), &partition{next: next, end: endOffsets[tp], committed: -1}
 	}
-	c.reader.AddConsumePartitions(from)
+	c.client.AddConsumePartitions(startOffsets)
 	return nil
 }
 
@@ -158,7 +158,7 @@ func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition,
 		p.Partition, p.Timestamp = tp.partition, timestamp
 		t.Partitions = append(t.Partitions, p)
 	}
-	response, err := request.RequestWith(ctx, c.reader)
+	response, err := request.RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, fmt.Errorf("list offsets: %w", err)
 	}
@@ -191,7 +191,7 @@ func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition
 		t := &request.Topics[len(request.Topics)-1]
 		t.Partitions = append(t.Partitions, tp.partition)
 	}
-	response, err := request.RequestWith(ctx, c.reader)
+	response, err := request.RequestWith(ctx, c.client)
 	if err == nil && response.ErrorCode != kerr.GroupIDNotFound.Code {
 		err = kerr.ErrorForCode(response.ErrorCode)
 	}
@@ -215,10 +215,10 @@ func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c
 // failed commit is only logged.
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	err := c.commit(ctx)
-	if err != nil && !c.warned && ctx.Err() == nil {
+	if err != nil && !c.isCommitFailing && ctx.Err() == nil {
 		c.node.Logger.Warn("offsets not committed to the consumer group", "group", c.group(), "err", c.options.Connection.Redact(err))
 	}
-	c.warned = err != nil
+	c.isCommitFailing = err != nil
 	return ctx.Err()
 }
 
@@ -243,7 +243,7 @@ func (c *consumer) commit(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
-	response, err := request.RequestWith(ctx, c.reader)
+	response, err := request.RequestWith(ctx, c.client)
 	if err != nil {
 		return err
 	}

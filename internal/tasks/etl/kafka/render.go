@@ -21,7 +21,7 @@ type rendered []cloudevent.Event
 // topic.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	events, err := d.builder.Events(b, func(e *cloudevent.Event) error {
-		if n, limit := recordBytes(newRecord(e)), d.messageBytes(); n > limit {
+		if n, limit := recordBytes(newRecord(e)), d.messageBytesMax(); n > limit {
 			return fmt.Errorf("the message for topic %q has %d bytes, and the limit is %d: send less, or raise "+
 				"message.max.bytes in ConnectionOptions and max.message.bytes of the topic",
 				e.Target, n, limit)

@@ -17,7 +17,7 @@ import (
 
 // createPositionTable creates the table in which each transform stores its owner's term and its
 // position.
-const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, " +
+const createPositionTable = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position mediumtext CHARACTER SET utf8mb4 NOT NULL) ENGINE = InnoDB"
 
 // sessionSetup makes the server reject values that it would otherwise truncate or replace. Its
@@ -39,10 +39,10 @@ func New(o load.Options) (load.Destination, error) {
 		Insert:  func(s *sql.Statement) string { return s.InsertValues(placeholder) },
 		RowsMax: 1000, ParametersMax: 16384,
 		Begin: "START TRANSACTION", Commit: "COMMIT", Rollback: "ROLLBACK",
-		CreatePosition: createPosition,
+		CreatePosition: createPositionTable,
 		// PREPARE checks the privileges without creating the table. MySQL cannot roll back a CREATE
 		// TABLE.
-		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'",
+		TryCreatePosition: "PREPARE rookery_check FROM '" + createPositionTable + "'",
 		AddPosition: "INSERT INTO " + sql.PositionTable +
 			" (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
 		NoRows: "FROM DUAL WHERE 1 = 0",

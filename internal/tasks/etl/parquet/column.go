@@ -103,10 +103,10 @@ func isExactDouble(v jsondoc.Value) bool {
 // definition fixes its kind. Otherwise its kind is the narrowest type that holds all values of a
 // batch without loss.
 type column struct {
-	name     string
-	kind     kind
-	declared bool
-	inexact  bool // a double would round one of the column's numbers
+	name             string
+	kind             kind
+	isDeclared       bool
+	hasInexactNumber bool // a double would round one of the column's numbers
 }
 
 // observe widens the column's type to hold a value of kind k; isExact is the value's isExactDouble.
@@ -117,13 +117,13 @@ type column struct {
 // A declared type is never widened: observe returns an error if the value does not fit it.
 func (c *column) observe(k kind, isExact bool) error {
 	isNumber := func(k kind) bool { return k == kindInt64 || k == kindDouble }
-	if c.declared {
+	if c.isDeclared {
 		if k == c.kind || c.kind == kindDouble && k == kindInt64 || (c.kind == kindString || c.kind == kindJSON) && k != kindBinary {
 			return nil
 		}
 		return fmt.Errorf("column %s is declared as %s, and the value is of the type %s", c.name, kindNames[c.kind], kindNames[k])
 	}
-	c.inexact = c.inexact || isNumber(k) && !isExact
+	c.hasInexactNumber = c.hasInexactNumber || isNumber(k) && !isExact
 	switch {
 	case c.kind == kindNull || c.kind == k:
 		c.kind = k
@@ -134,7 +134,7 @@ func (c *column) observe(k kind, isExact bool) error {
 	default:
 		c.kind = kindString
 	}
-	if c.kind == kindDouble && c.inexact {
+	if c.kind == kindDouble && c.hasInexactNumber {
 		c.kind = kindString
 	}
 	return nil

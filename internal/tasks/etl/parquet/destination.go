@@ -19,7 +19,7 @@ const probeFileName = "_rookery-check"
 type destination struct {
 	options load.Options
 	tables  map[string]tableOptions // the tables of the definition, by lower-case name
-	targets []objstore.Target       // the storage locations, each of which gets every file; opened by Begin
+	stores  []objstore.Target       // the storage locations, each of which gets every file; opened by Begin
 }
 
 // New is the load.Driver for Parquet files.
@@ -73,7 +73,7 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 		if err != nil {
 			return load.Resume{}, err
 		}
-		d.targets = append(d.targets, t)
+		d.stores = append(d.stores, t)
 	}
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
@@ -112,7 +112,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoi
 	var uploads sync.WaitGroup
 	slots := make(chan struct{}, uploadsMax)
 	for _, f := range r.(files) {
-		for _, t := range d.targets {
+		for _, t := range d.stores {
 			if slots <- struct{}{}; ctx.Err() != nil {
 				<-slots
 				break
@@ -130,8 +130,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoi
 }
 
 func (d *destination) Close() {
-	for _, t := range d.targets {
+	for _, t := range d.stores {
 		_ = t.Close() // the uploaded files are already durable
 	}
-	d.targets = nil
+	d.stores = nil
 }

@@ -127,12 +127,12 @@ func (d *destination) candidateTables(c *load.Change) []string {
 
 // newTable returns an empty table with the options of the named table. hasScriptColumns is false
 // for a table of deleted documents, which has only the ID and time columns.
-func (d *destination) newTable(name string, hasBody bool) *table {
+func (d *destination) newTable(name string, hasScriptColumns bool) *table {
 	t := &table{tableOptions: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
 	for name, k := range t.declared {
-		if hasBody && !t.isReserved(name) {
-			t.columns[name] = &column{name: name, kind: k, declared: true}
+		if hasScriptColumns && !t.isReserved(name) {
+			t.columns[name] = &column{name: name, kind: k, isDeclared: true}
 		}
 	}
 	return t
@@ -163,7 +163,7 @@ func (t *table) add(folder string, r row) error {
 	}
 	if r.Body != nil {
 		for name, value := range r.Body.Root().Fields() {
-			if err := t.observe(name, r, inferKind(value), isExactDouble(value)); err != nil {
+			if err := t.observeField(name, r, inferKind(value), isExactDouble(value)); err != nil {
 				return err
 			}
 		}
@@ -174,7 +174,7 @@ func (t *table) add(folder string, r row) error {
 
 // observeField creates or widens the column for one field of r, whose JSON value has the kind k. A
 // null creates no column, unless the field holds an attachment.
-func (t *table) observe(name string, r row, k kind, isExact bool) error {
+func (t *table) observeField(name string, r row, k kind, isExact bool) error {
 	if blob, ok := r.Blobs[name]; ok {
 		if k = kindBinary; blob.Size > blobBytesMax {
 			return fmt.Errorf("attachment %q has %d bytes, and a column takes %d at most", blob.Name, blob.Size, blobBytesMax)

@@ -14,7 +14,7 @@ import (
 
 // createPositionTable creates the table in which each transform stores its owner's term and its
 // position.
-const createPosition = "CREATE TABLE " + sql.PositionTable +
+const createPositionTable = "CREATE TABLE " + sql.PositionTable +
 	" (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
 
 // beginTransaction starts a transaction. All its settings are local to the transaction, so that
@@ -47,7 +47,7 @@ func New(o load.Options) (load.Destination, error) {
 		IDsMax: 16384,
 		Insert: func(s *sql.Statement) string { return "COPY " + s.Into() + " FROM STDIN" },
 		Begin:  beginTransaction, Commit: "COMMIT", Rollback: "ROLLBACK",
-		CreatePosition: createPosition, TryCreatePosition: createPosition,
+		CreatePosition: createPositionTable, TryCreatePosition: createPositionTable,
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
 		// A former owner that went silent during a COPY keeps its lock on the position row, because
 		// no timeout ends a COPY. This statement terminates its backend. xmax identifies the

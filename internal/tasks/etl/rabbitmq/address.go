@@ -65,7 +65,7 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 
 // checkNameLength returns an error if name is too long for AMQP. kind says what the name is for,
 // such as "queue".
-func checkName(kind, name string) error {
+func checkNameLength(kind, name string) error {
 	if len(name) > nameBytesMax {
 		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", kind, name, len(name), nameBytesMax)
 	}

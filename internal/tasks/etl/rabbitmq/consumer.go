@@ -51,10 +51,10 @@ const consumerTag = "rookery"
 
 // queueEvent is either a message from a queue or the error that ended the subscription.
 type queueEvent struct {
-	queue    string
-	delivery amqp.Delivery
-	err      error
-	closed   bool // set with err if the AMQP channel is closed, so that its messages can no longer be acknowledged
+	queue           string
+	delivery        amqp.Delivery
+	err             error
+	isChannelClosed bool // set with err if the AMQP channel is closed, so that its messages can no longer be acknowledged
 }
 
 // NewConsumer is the consume.Driver for RabbitMQ.
@@ -64,7 +64,7 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 		return nil, err
 	}
 	for _, queue := range o.Queues {
-		if err := checkName("queue", queue); err != nil {
+		if err := checkNameLength("queue", queue); err != nil {
 			return nil, err
 		}
 	}
@@ -139,7 +139,7 @@ func (c *consumer) subscribe(queue string) error {
 			var open bool
 			if event.delivery, open = <-deliveries; !open {
 				event.err = fmt.Errorf("queue %q was deleted, or its node has failed", queue)
-				if event.closed = ch.IsClosed(); event.closed {
+				if event.isChannelClosed = ch.IsClosed(); event.isChannelClosed {
 					event.err = fmt.Errorf("the connection to RabbitMQ has ended: %w", closeReason(closed, amqp.ErrClosed))
 				}
 			}
@@ -220,7 +220,7 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *consume.Batch) {
 	c.activeSubscriptions--
 	c.drain(ctx, last.err)
-	if last.closed {
+	if last.isChannelClosed {
 		b.Messages = slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Queue == last.queue })
 		delete(c.lastUnacked, last.queue)
 	}
@@ -231,7 +231,7 @@ func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *con
 func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, err error) {
 	c.backlog, c.countedAt = 0, time.Now()
 	waiting = map[string]int{}
-	declare := func(ch *amqp.Channel) error {
+	queryQueues := func(ch *amqp.Channel) error {
 		for _, name := range c.options.Queues {
 			queue, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
 			if err != nil {
@@ -242,7 +242,7 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 		}
 		return nil
 	}
-	err = c.session.withTimeout(ctx, requestTimeout, func() error { return c.session.withTempChannel(declare) })
+	err = c.session.withTimeout(ctx, requestTimeout, func() error { return c.session.withTempChannel(queryQueues) })
 	return waiting, err
 }
 

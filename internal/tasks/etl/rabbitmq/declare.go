@@ -77,15 +77,15 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	if len(d.declared) > declaredMax {
 		clear(d.declared)
 	}
-	prepare, refused := d.session.declare, cloudevent.Refusals{}
+	ensureExists, refused := d.session.declare, cloudevent.Refusals{}
 	if d.options.Definition.SkipAutomaticQueueDeclaration {
-		prepare = d.session.checkExists
+		ensureExists = d.session.checkExists
 	}
 	for i := range events {
 		r := eventRoute(&events[i])
 		err, known := d.declared[r]
 		if !known {
-			err = d.session.withTimeout(ctx, requestTimeout, func() error { return prepare(r) })
+			err = d.session.withTimeout(ctx, requestTimeout, func() error { return ensureExists(r) })
 			d.declared[r] = err
 		}
 		if err == nil {

@@ -37,7 +37,7 @@ func NewDestination(o load.Options) (load.Destination, error) {
 		return nil, err
 	}
 	for _, exchange := range o.Targets {
-		if err := checkName("exchange", exchange); err != nil {
+		if err := checkNameLength("exchange", exchange); err != nil {
 			return nil, err
 		}
 	}

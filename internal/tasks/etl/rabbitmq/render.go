@@ -29,7 +29,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		if e.Target == "" && e.RoutingKey == "" {
 			return cloudevent.Invalidf("the default exchange needs the name of a queue as the routing key: loadTo('', message, 'orders')")
 		}
-		return cmp.Or(checkName("exchange", e.Target), checkName("routing key", e.RoutingKey), checkSize(e, messageBytesMax))
+		return cmp.Or(checkNameLength("exchange", e.Target), checkNameLength("routing key", e.RoutingKey), checkSize(e, messageBytesMax))
 	})
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func (d *destination) lookUp(ctx context.Context, ids []string, existing existin
 	for _, id := range ids {
 		body = append(jsondoc.AppendString(body, id), ',')
 	}
-	text, err := d.fetch(ctx, http.MethodPost, d.url(d.node, "/docs?metadataOnly=true"), append(body[:len(body)-1], batchSuffix...))
+	text, err := d.fetch(ctx, http.MethodPost, d.databaseURL(d.node, "/docs?metadataOnly=true"), append(body[:len(body)-1], batchSuffix...))
 	switch refused, _ := errors.AsType[*remote.RefusedError](err); {
 	case refused != nil && refused.Status == http.StatusNotFound:
 		text = []byte(`{"Results":[]}`)

@@ -98,7 +98,7 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 		return load.Report{Error: err.Error()}
 	}
 	for _, node := range d.nodes {
-		err = d.requestJSON(ctx, http.MethodPost, d.url(node, "/bulk_docs"), []byte(`{"Commands":[]}`), nil)
+		err = d.requestJSON(ctx, http.MethodPost, d.databaseURL(node, "/bulk_docs"), []byte(`{"Commands":[]}`), nil)
 		refused, isRefused := errors.AsType[*remote.RefusedError](err)
 		if isRefused && refused.Status == http.StatusForbidden {
 			report.Missing = append(report.Missing,

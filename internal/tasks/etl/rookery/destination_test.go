@@ -98,11 +98,11 @@ func testRefusesInvalidChanges(db *testDatabase) {
 	t := db.t
 	o := db.newOwner(db.newOptions("script", "Orders", "Lines"), 1)
 	o.begin()
-	wantRefused := func(invalid load.Change, wantIdentified bool, want string) {
+	wantRefused := func(invalid load.Change, wantChangeIdentified bool, want string) {
 		t.Helper()
 		err := o.send("moved", orderChange("good", `{}`, "Orders"), invalid)
 		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) ||
-			refused.Changes[0] != nil || wantIdentified && refused.Changes[1] == nil {
+			refused.Changes[0] != nil || wantChangeIdentified && refused.Changes[1] == nil {
 			t.Errorf("Load() = %#v (%[1]v), want a RefusedError that contains %s and blames the right change", err, want)
 		}
 	}
@@ -174,13 +174,13 @@ func testDocumentInOtherCollection(db *testDatabase) {
 	}
 }
 
-func testCheckReportsProblems(s *testDatabase) {
-	t := s.t
+func testCheckReportsProblems(db *testDatabase) {
+	t := db.t
 	wantReport := func(change func(*load.Options), want string) {
 		t.Helper()
-		options := s.newOptions("", "Orders")
+		options := db.newOptions("", "Orders")
 		change(&options)
-		if got := fmt.Sprintf("%+v", s.newOwner(options, 1).Check(t.Context())); !strings.Contains(got, want) {
+		if got := fmt.Sprintf("%+v", db.newOwner(options, 1).Check(t.Context())); !strings.Contains(got, want) {
 			t.Errorf("Check() = %s, want %s", got, want)
 		}
 	}
@@ -189,25 +189,25 @@ func testCheckReportsProblems(s *testDatabase) {
 	wantReport(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
 	wantReport(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
 
-	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys",
-		`{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
+	created := db.node.Want(db.node.Admin, 201, "POST", "/admin/api-keys",
+		`{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+db.name+`":"Read"}}`)
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
 	wantReport(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
 
-	sourceDB, err := s.node.Server.Database(t.Context(), s.name)
+	sourceDB, err := db.node.Server.Database(t.Context(), db.name)
 	must(t, err)
-	useSourceAsDestination := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", sourceDB.ID() }
+	useSourceAsDestination := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+db.name+"/etl/copy", sourceDB.ID() }
 	wantReport(useSourceAsDestination, "would read what it writes")
 	wantReport(func(o *load.Options) {
 		useSourceAsDestination(o)
 		o.Transform.Script, o.Targets = "script", []string{"Lines"}
 	}, "Missing:[]")
-	options := s.newOptions("", "Orders")
+	options := db.newOptions("", "Orders")
 	useSourceAsDestination(&options)
-	if _, err := s.newOwner(options, 1).Begin(t.Context(), 1); err == nil {
+	if _, err := db.newOwner(options, 1).Begin(t.Context(), 1); err == nil {
 		t.Error("Begin() succeeded for a task that would read its own output, want an error")
 	}
-	if got := s.mustRequest(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
+	if got := db.mustRequest(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
 		t.Errorf("Check() modified the database: %s", got)
 	}
 }

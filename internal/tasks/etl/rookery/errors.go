@@ -25,7 +25,7 @@ func hasErrorType(e *remote.RefusedError, names ...string) bool {
 }
 
 // hasRemoteErrorType reports whether err is an error response with one of the given types.
-func isServerError(err error, names ...string) bool {
+func hasRemoteErrorType(err error, names ...string) bool {
 	refused, ok := errors.AsType[*remote.RefusedError](err)
 	return ok && hasErrorType(refused, names...)
 }
@@ -56,7 +56,7 @@ var entryNumberPattern = regexp.MustCompile(`^entry (\d+) of Commands: `)
 // toLoadRefusal converts e to a *load.RefusedError. It identifies the change if the server's
 // message has the index of the failed command. Command 0 of the request writes the position and is
 // not in c.list, so command n is c.list[n-1].
-func (c *commands) refusedError(e *remote.RefusedError) error {
+func (c *commands) toLoadRefusal(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
 	if m := entryNumberPattern.FindStringSubmatch(e.Message); m != nil {
 		if n, _ := strconv.Atoi(m[1]); n >= 1 && n <= len(c.list) {

@@ -127,9 +127,9 @@ func (r *renderer) writeSeries(id, collection string, s *load.Series) {
 	if len(s.Deleted)+len(s.Entries) == 0 {
 		return
 	}
-	deleted, property := s.Deleted, `],"Appends":[`
+	deleted, entriesPrefix := s.Deleted, `],"Appends":[`
 	if timeseries.KindOf(s.Name) != timeseries.Plain && len(s.Entries) > 0 {
-		deleted, property = append(slices.Clip(deleted),
+		deleted, entriesPrefix = append(slices.Clip(deleted),
 			load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
 	}
 	r.beginCommand("TimeSeries", collection, id)
@@ -138,7 +138,7 @@ func (r *renderer) writeSeries(id, collection string, s *load.Series) {
 		text = appendTime(append(appendComma(text, i), `{"From":`...), span.From)
 		text = append(appendTime(append(text, `,"To":`...), span.To), '}')
 	}
-	text = append(text, property...)
+	text = append(text, entriesPrefix...)
 	for i, e := range s.Entries {
 		if text = appendTime(append(appendComma(text, i), `{"Timestamp":`...), e.At); e.Tag != "" {
 			text = jsondoc.AppendString(append(text, `,"Tag":`...), e.Tag)

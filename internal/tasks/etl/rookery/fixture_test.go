@@ -52,9 +52,9 @@ func (td *testDatabase) mustRequest(status int, method, path, body string) strin
 	return td.node.Want(td.node.Admin, status, method, "/databases/"+td.name+path, body)
 }
 
-func (td *testDatabase) runCommands(list string) {
+func (td *testDatabase) runCommands(commandsJSON string) {
 	td.t.Helper()
-	td.mustRequest(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
+	td.mustRequest(201, "POST", "/bulk_docs", `{"Commands":[`+commandsJSON+`]}`)
 }
 
 // newOptions returns the options for a transform that reads Orders and loads into td. The script is
@@ -171,8 +171,8 @@ func (td *testDatabase) contents() string {
 
 // proxy is a reverse proxy in front of a testDatabase. A test can intercept the next batch.
 type proxy struct {
-	url  string
-	next atomic.Pointer[func(w http.ResponseWriter, forward func(w http.ResponseWriter))]
+	url             string
+	nextInterceptor atomic.Pointer[func(w http.ResponseWriter, forward func(w http.ResponseWriter))]
 }
 
 func (td *testDatabase) startProxy() *proxy {
@@ -184,7 +184,7 @@ func (td *testDatabase) startProxy() *proxy {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		forward := func(w http.ResponseWriter) { reverse.ServeHTTP(w, r) }
 		if strings.HasSuffix(r.URL.Path, "/bulk_docs") {
-			if intercept := p.next.Swap(nil); intercept != nil {
+			if intercept := p.nextInterceptor.Swap(nil); intercept != nil {
 				(*intercept)(w, forward)
 				return
 			}
@@ -200,5 +200,5 @@ func (td *testDatabase) startProxy() *proxy {
 // interceptNext makes intercept handle the next bulk_docs request. intercept may call forward to
 // pass the request on to the node, with the writer that is to receive the node's response.
 func (p *proxy) interceptNext(intercept func(w http.ResponseWriter, forward func(w http.ResponseWriter))) {
-	p.next.Store(&intercept)
+	p.nextInterceptor.Store(&intercept)
 }

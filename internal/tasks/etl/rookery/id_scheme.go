@@ -18,8 +18,8 @@ const noCollection = docrow.EmptyCollection
 // collection keeps its ID. Documents in other collections get IDs derived from it: the second
 // document that orders/1 loads to Lines is orders/1/lines/2.
 type idScheme struct {
-	keepsAll        bool     // the script computes its targets or is empty, so IDs may be kept in any collection
-	keptCollections []string // otherwise, the collections in which IDs may be kept
+	keepsInAnyCollection bool     // the script computes its targets or is empty, so IDs may be kept in any collection
+	keptCollections      []string // otherwise, the collections in which IDs may be kept
 	// derivedInfixes has, for each collection that can get derived documents, the text between the
 	// source ID and the number of such a document, such as "/lines/".
 	derivedInfixes []string
@@ -29,7 +29,7 @@ type idScheme struct {
 // transform also reads that collection, and can get derived IDs if the transform reads any other
 // collection.
 func newIDScheme(o *load.Options) idScheme {
-	scheme := idScheme{keepsAll: o.AnyTarget}
+	scheme := idScheme{keepsInAnyCollection: o.AnyTarget}
 	for _, target := range o.Targets {
 		if o.Transform.ApplyToAllDocuments || containsFold(o.Transform.Collections, target) {
 			scheme.keptCollections = append(scheme.keptCollections, target)
@@ -50,10 +50,10 @@ func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
-func (s *idScheme) mayKeepIDs() bool { return s.keepsAll || len(s.keptCollections) > 0 }
+func (s *idScheme) mayKeepIDs() bool { return s.keepsInAnyCollection || len(s.keptCollections) > 0 }
 
 func (s *idScheme) keepsIDsIn(collection string) bool {
-	return s.keepsAll || containsFold(s.keptCollections, collection)
+	return s.keepsInAnyCollection || containsFold(s.keptCollections, collection)
 }
 
 // derivedID returns the ID of the number-th document that a change produces in another collection.

@@ -28,7 +28,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	sent, err := d.tryLoad(ctx, rendered, checkpoint, false)
-	if isServerError(err, collectionMismatch) { // A document has moved to another collection.
+	if hasRemoteErrorType(err, collectionMismatch) { // A document has moved to another collection.
 		sent, err = d.tryLoad(ctx, rendered, checkpoint, true)
 	}
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
@@ -38,7 +38,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	case hasErrorType(refused, "ConcurrencyException"):
 		return d.conflictError(ctx, checkpoint.Term, err)
 	case isContentError(refused) && len(sent.list) > 0:
-		return sent.refusedError(refused)
+		return sent.toLoadRefusal(refused)
 	}
 	return err
 }
@@ -58,7 +58,7 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, checkpoint load.
 
 // postBatch sends a batch, and records the new change vector of the position document.
 func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
-	address := d.url(node, "/bulk_docs")
+	address := d.databaseURL(node, "/bulk_docs")
 	// Wait for the destination's replicas, so that the batch is already there if the task has to
 	// switch to another node.
 	if len(d.nodes) > 1 {

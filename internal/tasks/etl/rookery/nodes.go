@@ -55,9 +55,9 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 	for _, wantMembers := range []bool{true, false} {
 		for _, n := range response.Nodes {
 			u, err := url.Parse(n.URL)
-			isSafe := err == nil && u.Host != "" &&
+			isUsable := err == nil && u.Host != "" &&
 				(u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
-			if isSafe && (n.ServerRole == "Member") == wantMembers && len(nodes) < nodesMax {
+			if isUsable && (n.ServerRole == "Member") == wantMembers && len(nodes) < nodesMax {
 				nodes = append(nodes, u.Scheme+"://"+u.Host+strings.TrimRight(u.EscapedPath(), "/"))
 			}
 		}
@@ -82,7 +82,7 @@ func (d *destination) chooseSingleNode(ctx context.Context, address string, node
 	return nodes
 }
 
-func (d *destination) url(node, path string) string {
+func (d *destination) databaseURL(node, path string) string {
 	return node + "/databases/" + url.PathEscape(d.options.Connection.Database) + path
 }
 
@@ -93,7 +93,7 @@ type databaseStats struct {
 }
 
 func (d *destination) fetchStats(ctx context.Context, node string) (s databaseStats, err error) {
-	return s, d.requestJSON(ctx, http.MethodGet, d.url(node, "/stats"), nil, &s)
+	return s, d.requestJSON(ctx, http.MethodGet, d.databaseURL(node, "/stats"), nil, &s)
 }
 
 // requestJSON makes a small request, and decodes the response into result, which may be nil.

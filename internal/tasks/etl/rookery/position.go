@@ -18,7 +18,7 @@ import (
 // positionDocument is the document in which the destination stores the progress of a transform.
 // Term, Batch and Position are the Term, Number and Position of the last load.Checkpoint; Source
 // and Transform are only for human readers. The format is documented in docs/format/position.md.
-type position struct {
+type positionDocument struct {
 	Source    string
 	Transform string
 	Term      uint64
@@ -34,14 +34,14 @@ func (d *destination) positionID() string { return docstore.EtlCollection + "/" 
 
 // readPosition reads the position document from node. It returns the zero position if there is
 // none.
-func (d *destination) readPosition(ctx context.Context, node string) (position, error) {
-	var found struct{ Results []position }
-	err := d.requestJSON(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
+func (d *destination) readPosition(ctx context.Context, node string) (positionDocument, error) {
+	var found struct{ Results []positionDocument }
+	err := d.requestJSON(ctx, http.MethodGet, d.databaseURL(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
 	if refused, ok := errors.AsType[*remote.RefusedError](err); ok && refused.Status == http.StatusNotFound ||
 		err == nil && len(found.Results) == 0 {
-		return position{}, nil
+		return positionDocument{}, nil
 	} else if err != nil {
-		return position{}, err
+		return positionDocument{}, err
 	}
 	return found.Results[0], nil
 }
@@ -50,13 +50,13 @@ func (d *destination) readPosition(ctx context.Context, node string) (position, 
 // position. That command fails unless the document has the expected change vector. An empty change
 // vector requires that the document does not exist, and nil matches any.
 func (d *destination) batchPrefix(checkpoint load.Checkpoint, expected *string) []byte {
-	p := position{Source: d.options.Source, Transform: d.options.Transform.Name, Term: checkpoint.Term, Batch: checkpoint.Number, Position: checkpoint.Position}
+	p := positionDocument{Source: d.options.Source, Transform: d.options.Transform.Name, Term: checkpoint.Term, Batch: checkpoint.Number, Position: checkpoint.Position}
 	p.Metadata.Collection = docstore.EtlCollection
 	text, _ := json.Marshal(struct { // cannot fail for strings and numbers
 		Type         string
 		ID           string `json:"Id"`
 		ChangeVector *string
-		Document     position
+		Document     positionDocument
 	}{"PUT", d.positionID(), expected, p})
 	return slices.Concat([]byte(`{"Commands":[`), text)
 }
@@ -65,14 +65,14 @@ const batchSuffix = `]}`
 
 // claim writes term into the position document on node, which fences previous owners: any batch
 // that they still send to that node fails. It returns the position that was stored before.
-func (d *destination) claim(ctx context.Context, node string, term uint64) (stored position, err error) {
+func (d *destination) claim(ctx context.Context, node string, term uint64) (stored positionDocument, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	for range claimAttemptsMax {
 		stored, err = d.readPosition(ctx, node)
 		expected := &stored.Metadata.ChangeVector
 		switch {
-		case isServerError(err, "DocumentConflictException"):
+		case hasRemoteErrorType(err, "DocumentConflictException"):
 			// The position was written on two nodes, and the database keeps conflicts. Overwrite it
 			// unconditionally.
 			expected = nil
@@ -82,7 +82,7 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (stor
 			return stored, load.ErrFenced
 		}
 		err = d.postBatch(ctx, node, d.batchPrefix(load.Checkpoint{Term: term, Position: stored.Position}, expected), &commands{})
-		if !isServerError(err, "ConcurrencyException") {
+		if !hasRemoteErrorType(err, "ConcurrencyException") {
 			break
 		}
 	}

@@ -82,7 +82,7 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 	}
 	refused := &load.RefusedError{Changes: map[int]error{}}
 	for r.change = range b.Changes {
-		if err := r.add(&b.Changes[r.change]); err != nil && fault.Of(err) == fault.Invalid {
+		if err := r.renderChange(&b.Changes[r.change]); err != nil && fault.Of(err) == fault.Invalid {
 			refused.Changes[r.change], refused.Err = err, err
 		} else if err != nil {
 			return nil, err
@@ -102,7 +102,7 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 // under the source's ID if the row stays in its collection, and otherwise under a derived ID, which
 // is treated as not existing yet. If a replacing change has no row for the source's ID, that
 // document is deleted. Changes to counters and time series come last.
-func (r *renderer) add(c *load.Change) error {
+func (r *renderer) renderChange(c *load.Change) error {
 	id := c.ID + r.dest.options.Transform.DocumentIDPostfix
 	if c.Replaces {
 		for _, infix := range r.dest.ids.derivedInfixes {
@@ -112,21 +112,21 @@ func (r *renderer) add(c *load.Change) error {
 			}
 		}
 	}
-	keepsSourceID, numbers := false, map[string]int{}
+	keepsSourceID, derivedCounts := false, map[string]int{}
 	for i := range c.Rows {
 		var err error
 		if row := &c.Rows[i]; strings.EqualFold(row.Target, c.Collection) {
-			keepsSourceID, err = true, r.putSourceID(id, c, row)
+			keepsSourceID, err = true, r.putUnderSourceID(id, c, row)
 		} else {
-			numbers[fold(row.Target)]++
-			err = r.put(derivedID(id, c, row.Target, numbers[fold(row.Target)]), row.Target, row, &existingDocument{})
+			derivedCounts[fold(row.Target)]++
+			err = r.put(derivedID(id, c, row.Target, derivedCounts[fold(row.Target)]), row.Target, row, &existingDocument{})
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if c.Replaces && !keepsSourceID && r.dest.ids.mayKeepIDs() && idProblem(id) == "" {
-		r.deleteSourceID(id, c)
+		r.deleteUnderSourceID(id, c)
 	}
 	if len(c.Counters)+len(c.Series) == 0 || idProblem(id) != "" {
 		return nil
@@ -166,7 +166,7 @@ func (r *renderer) delete(id, collection string, existing *existingDocument) {
 
 // deleteUnderSourceID deletes the document that has the source's ID. It leaves a document in a
 // collection that the transform does not write, because that document belongs to another writer.
-func (r *renderer) deleteSourceID(id string, c *load.Change) {
+func (r *renderer) deleteUnderSourceID(id string, c *load.Change) {
 	r.requiredLookups = append(r.requiredLookups, id)
 	collection, existing := c.Collection, r.findExisting(id)
 	if existing != nil && existing.exists {
@@ -180,7 +180,7 @@ func (r *renderer) deleteSourceID(id string, c *load.Change) {
 // putUnderSourceID writes the document that keeps the source's ID. It first deletes an existing
 // document of another collection, and, if c replaces earlier versions, any stale attachments,
 // counters and time series.
-func (r *renderer) putSourceID(id string, c *load.Change, row *load.Row) error {
+func (r *renderer) putUnderSourceID(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
 		r.requiredLookups = append(r.requiredLookups, id)
 	} else {
@@ -232,7 +232,7 @@ func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
 		dst = append(dst, `"@metadata":`...)
 	}
 	dst = append(dst, '{')
-	first := len(dst)
+	metadataStart := len(dst)
 	if collection != noCollection {
 		dst = jsondoc.AppendString(append(dst, `"@collection":`...), collection)
 	}
@@ -241,7 +241,7 @@ func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
 		if slices.ContainsFunc(serverMetadata, func(reserved string) bool { return reserved == string(name.Raw()) }) {
 			continue
 		}
-		if len(dst) > first {
+		if len(dst) > metadataStart {
 			dst = append(dst, ',')
 		}
 		dst = v.AppendJSON(append(append(dst, name.Raw()...), ':'))

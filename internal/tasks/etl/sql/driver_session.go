@@ -141,21 +141,21 @@ func (s *DriverSession) Insert(ctx context.Context, st *Statement, columns []Col
 
 // argument converts v to a parameter. The Go type depends on the column's type rather than on the
 // value, because SQL Server would convert all rows of a statement to the type of one of them.
-func (s *DriverSession) argument(row int, c Column, v Value) (_ any, err error) {
+func (s *DriverSession) argument(rowIndex int, c Column, v Value) (_ any, err error) {
 	var text []byte
 	if v.Blob != nil {
 		content := bytes.NewBuffer(make([]byte, 0, v.Blob.Size+bytes.MinRead))
-		if err := c.WriteBlob(content, row, v.Blob); err != nil {
+		if err := c.WriteBlob(content, rowIndex, v.Blob); err != nil {
 			return nil, err
 		}
 		text = content.Bytes()
 	} else if text, err = c.Append([]byte{}, v.Value); err != nil {
-		return nil, &RowError{row, err}
+		return nil, &RowError{rowIndex, err}
 	}
 	switch {
 	case s.ValueBytesMax > 0 && len(text) > s.ValueBytesMax:
 		return nil, &RowError{
-			row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text),
+			rowIndex, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text),
 				s.ValueBytesMax, s.ValueLimitHint),
 		}
 	case c.Kind == Binary:

@@ -36,12 +36,12 @@ func (e *RowError) Unwrap() error { return e.Err }
 // refusals collects the first error of each refused change.
 type refusals struct{ load.RefusedError }
 
-func (r *refusals) add(change int, err error) {
+func (r *refusals) add(changeIndex int, err error) {
 	if r.Changes == nil {
 		r.Changes, r.Err = map[int]error{}, err
 	}
-	if r.Changes[change] == nil {
-		r.Changes[change] = err
+	if r.Changes[changeIndex] == nil {
+		r.Changes[changeIndex] = err
 	}
 }
 

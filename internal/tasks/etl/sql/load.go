@@ -24,25 +24,25 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	if err != nil {
 		return err
 	}
-	var current *Statement
+	var failedStatement *Statement
 	err = d.transact(ctx, func() error {
 		err := d.savePosition(ctx, checkpoint)
 		for i := 0; err == nil && i < len(statements); i++ {
-			if current = statements[i]; current.Rows == nil {
-				_, err = d.session.Exec(ctx, current.Text, current.args...)
+			if failedStatement = statements[i]; failedStatement.Rows == nil {
+				_, err = d.session.Exec(ctx, failedStatement.Text, failedStatement.args...)
 			} else {
-				err = d.session.Insert(ctx, current, columns[i])
+				err = d.session.Insert(ctx, failedStatement, columns[i])
 			}
 		}
 		if err == nil {
-			current = nil
+			failedStatement = nil
 		}
 		return err
 	})
 	if err == nil {
 		d.position = checkpoint.Position
 	}
-	return d.convertError(err, current)
+	return d.convertError(err, failedStatement)
 }
 
 // reconnectIfDropped replaces a connection that a server or a firewall dropped while it was idle.
@@ -84,7 +84,7 @@ func (d *destination) convertError(err error, s *Statement) error {
 		err = fmt.Errorf("insert into %s: %w", s.Table.Declared, err)
 	}
 	if row, ok := errors.AsType[*RowError](err); ok && s != nil {
-		return &load.RefusedError{Changes: map[int]error{s.Rows[row.Row].change: err}, Err: err}
+		return &load.RefusedError{Changes: map[int]error{s.Rows[row.Row].changeIndex: err}, Err: err}
 	}
 	if d.dialect.ClassifyError(err) == BadRow {
 		return &load.RefusedError{Err: err}
@@ -95,8 +95,8 @@ func (d *destination) convertError(err error, s *Statement) error {
 // tableSchema holds the columns of a table, indexed by Dialect.columnKey, and their names for "did
 // you mean" suggestions.
 type tableSchema struct {
-	byKey map[string]Column
-	names []string
+	byColumnKey map[string]Column
+	names       []string
 }
 
 // missingError describes a table or column that has to be added to the database.
@@ -115,11 +115,11 @@ func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema
 		return nil, &missingError{fmt.Sprintf("the table %s does not exist, or the account cannot see it: create it with a column %s for the document ID%s",
 			t.Quoted, t.QuotedID, d.caseHint(t.Quoted))}
 	}
-	schema := &tableSchema{byKey: map[string]Column{}}
+	schema := &tableSchema{byColumnKey: map[string]Column{}}
 	for _, c := range columns {
-		schema.byKey[d.dialect.columnKey(c.Name)], schema.names = c, append(schema.names, c.Name)
+		schema.byColumnKey[d.dialect.columnKey(c.Name)], schema.names = c, append(schema.names, c.Name)
 	}
-	if _, ok := schema.byKey[d.dialect.columnKey(t.IDColumn)]; !ok {
+	if _, ok := schema.byColumnKey[d.dialect.columnKey(t.IDColumn)]; !ok {
 		return nil, &missingError{fmt.Sprintf("the table %s has no column %s for the document ID%s",
 			t.Quoted, t.QuotedID, suggestName(t.IDColumn, schema.names, ": add it, or correct DocumentIdColumn"))}
 	}
@@ -153,7 +153,7 @@ func (d *destination) resolveColumns(ctx context.Context, statements []*Statemen
 		}
 		if all[i], err = d.statementColumns(s, schemas[s.Table]); err != nil {
 			for _, row := range s.Rows {
-				refused.add(row.change, err)
+				refused.add(row.changeIndex, err)
 			}
 		}
 	}
@@ -165,11 +165,11 @@ func (d *destination) statementColumns(s *Statement, table *tableSchema) ([]Colu
 	columns := make([]Column, len(s.Columns))
 	for i, name := range s.Columns {
 		var ok bool
-		if columns[i], ok = table.byKey[d.dialect.columnKey(name)]; ok {
+		if columns[i], ok = table.byColumnKey[d.dialect.columnKey(name)]; ok {
 			continue
 		}
 		advice := suggestName(name, table.names, ": add it, or leave it out in the script")
-		if _, existsInLowerCase := table.byKey[d.dialect.fold(name)]; existsInLowerCase {
+		if _, existsInLowerCase := table.byColumnKey[d.dialect.fold(name)]; existsInLowerCase {
 			advice += d.caseHint(name)
 		}
 		return nil, fmt.Errorf("the table %s has no column %q%s", s.Table.Quoted, name, advice)

@@ -87,13 +87,13 @@ type openInsert struct {
 // them. If ordered is true, as it is for the rows of revisions, the row is inserted after all
 // earlier rows of its table.
 func (r *renderer) add(row Row, ordered bool) (err error) {
-	if r.table == nil || r.target != row.row.Target {
-		if r.table, err = r.dest.catalog.find(row.row.Target); err != nil {
+	if r.table == nil || r.target != row.output.Target {
+		if r.table, err = r.dest.catalog.find(row.output.Target); err != nil {
 			return err
 		}
-		r.target = row.row.Target
+		r.target = row.output.Target
 	}
-	size, err := r.validateRow(row.row)
+	size, err := r.validateRow(row.output)
 	if err != nil {
 		return fmt.Errorf("table %s: %w", r.table.Declared, err)
 	}
@@ -104,7 +104,7 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	}
 	insert := inserts.open[string(r.shape)]
 	if insert == nil || r.isFull(insert, size) || ordered && insert.Statement != inserts.statements[len(inserts.statements)-1] {
-		s, err := r.newInsert(row.row.Body.Root())
+		s, err := r.newInsert(row.output.Body.Root())
 		if err != nil {
 			return fmt.Errorf("table %s: %w", r.table.Declared, err)
 		}

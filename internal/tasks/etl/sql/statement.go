@@ -28,8 +28,8 @@ type Statement struct {
 type Row struct {
 	ID string
 	// changeIndex is the index of the row's change in the batch.
-	change int
-	row    *load.Row
+	changeIndex int
+	output      *load.Row
 }
 
 // Value is a row's value for a column other than the ID column.
@@ -40,7 +40,7 @@ type Value struct {
 
 // Value returns the value of Columns[column] in a row. column must be at least 1.
 func (s *Statement) Value(row, column int) Value {
-	r := s.Rows[row].row
+	r := s.Rows[row].output
 	name, v := r.Body.Root().Entry(s.propertyIndexes[column-1])
 	if len(r.Blobs) > 0 {
 		if blob, ok := r.Blobs[name.Str()]; ok {

@@ -58,7 +58,7 @@ func parseHosts(s *sql.Settings) error {
 // parseDataSource parses [tcp:]host[\instance][,port]. portSetting, the value of the connection
 // string's Port key, applies if text has no port. The instance name is used only if neither gives a
 // port.
-func parseDataSource(text, port string) (sql.Address, error) {
+func parseDataSource(text, portSetting string) (sql.Address, error) {
 	switch protocol, rest, _ := strings.Cut(text, ":"); strings.ToLower(protocol) {
 	case "tcp":
 		text = rest
@@ -70,8 +70,8 @@ func parseDataSource(text, port string) (sql.Address, error) {
 	if host == "." || strings.EqualFold(host, "(local)") {
 		host = "localhost"
 	}
-	a, err := sql.ParseAddress(host, cmp.Or(explicitPort, port, "1433"))
-	if instance != "" && explicitPort == "" && port == "" {
+	a, err := sql.ParseAddress(host, cmp.Or(explicitPort, portSetting, "1433"))
+	if instance != "" && explicitPort == "" && portSetting == "" {
 		a.Port, a.Instance = 0, instance
 	}
 	return a, err
@@ -94,12 +94,12 @@ func parseTLS(s *sql.Settings, o *load.Options) (err error) {
 	if err != nil {
 		return err
 	}
-	trusted, err := sql.Choose(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
+	trustsAnyCertificate, err := sql.Choose(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
 	s.Values[encrypt], s.ServerName = strings.ToLower(s.Values[encrypt]), s.Values[serverName]
 	switch {
 	case s.TLS < sql.Require && o.RequireTLS:
 		return sql.ErrNeedsTLS
-	case s.TLS == sql.VerifyFull && trusted && s.Values[encrypt] != strict:
+	case s.TLS == sql.VerifyFull && trustsAnyCertificate && s.Values[encrypt] != strict:
 		s.TLS = sql.Require
 	}
 	return err

@@ -31,7 +31,7 @@ type run struct {
 	ctx         context.Context //nolint:containedctx // a run is one call of Apply
 	db          *database.DB
 	tx          storage.Tx
-	row         *feed.Row
+	feedRow     *feed.Row
 
 	out              Result
 	inBehavior       bool     // a behavior function is running
@@ -48,10 +48,10 @@ type run struct {
 // assembled in text and parsed into parsed, before it is copied into the row. Apply does not keep
 // buffers that have grown unusually large.
 type scratch struct {
-	parser jsondoc.Parser
-	parsed []byte
-	text   []byte
-	rows   []load.Row
+	parser     jsondoc.Parser
+	parsed     []byte
+	text       []byte
+	outputRows []load.Row
 }
 
 // Apply transforms a row that was read in tx. If the document causes the failure, the error is an
@@ -61,7 +61,7 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	if r == nil {
 		r = new(run)
 	}
-	r.transformer, r.ctx, r.db, r.tx, r.row = t, ctx, db, tx, row
+	r.transformer, r.ctx, r.db, r.tx, r.feedRow = t, ctx, db, tx, row
 	change := load.Change{
 		ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified,
 		Deleted: row.Deleted, Revision: t.transform.Revisions,
@@ -80,8 +80,8 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	if out.Bytes += len(row.ID) + len(row.ChangeVector) + r.bodyBytes; err != nil {
 		out = Result{Change: change, Output: out.Output}
 	}
-	if clear(r.rows); cap(r.parsed)+cap(r.text) <= scratchBytesMax && cap(r.rows) <= 1024 {
-		r.rows = r.rows[:0]
+	if clear(r.outputRows); cap(r.parsed)+cap(r.text) <= scratchBytesMax && cap(r.outputRows) <= 1024 {
+		r.outputRows = r.outputRows[:0]
 		*r = run{scratch: r.scratch}
 		t.runs.Put(r)
 	}
@@ -159,14 +159,14 @@ func (r *run) applyDocument() (err error) {
 	if r.transformer.isRaven() {
 		err = r.addExtensions()
 	}
-	change.Rows, r.out.Skip = slices.Clone(r.rows), len(r.rows) == 0 && !change.Replaces
+	change.Rows, r.out.Skip = slices.Clone(r.outputRows), len(r.outputRows) == 0 && !change.Replaces
 	return err
 }
 
 // buildRows fills r.outputRows from the document.
 func (r *run) buildRows() error {
 	if r.transformer.program == nil {
-		return r.addRow(r.row.Collection, r.row.Data)
+		return r.addRow(r.feedRow.Collection, r.feedRow.Data)
 	}
 	if r.transformer.fastPath != nil && r.runFastPath() {
 		return nil
@@ -178,8 +178,8 @@ func (r *run) buildRows() error {
 // runScript runs the program on the document, and returns the program's return value. Math.random
 // is seeded from the feed row, so that a repeated run on the same row gives the same output.
 func (r *run) runScript(in script.Input) ([]byte, error) {
-	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
-	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
+	in.Document, in.ID, in.Host, in.Limits, in.Background = r.feedRow.Data, r.feedRow.ID, r, scriptLimits, true
+	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.feedRow.LastModified.UnixNano())^uint64(r.feedRow.Etag)
 	result, err := r.transformer.engine.Run(r.ctx, r.transformer.program, in)
 	if err != nil {
 		result.Output, err = r.transformer.convertError(err)

@@ -48,8 +48,8 @@ func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 		failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
 
 	task := s.newTask(sqlDef, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
-	if task.wantChanges(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(task.last.Output, []string{`at {"n":1}`}) {
-		t.Errorf("Output = %q, want the line logged before the failure", task.last.Output)
+	if task.wantChanges(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(task.lastResult.Output, []string{`at {"n":1}`}) {
+		t.Errorf("Output = %q, want the line logged before the failure", task.lastResult.Output)
 	}
 }
 
@@ -58,25 +58,25 @@ func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 // only when the document is deleted. The Kafka task sends no deletes, and first reads when all
 // documents are gone, so it sends nothing. A task for all documents skips the system collection
 // @etl.
-func TestApply_SendsDeletesAsBehaviorsSelect(t *testing.T) {
+func TestApply_BehaviorFunctionsSelectDeletes(t *testing.T) {
 	s := newSourceDB(t)
 	twoCollections := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
 		function deleteDocumentsBehavior(id, collection, deleted) { return collection === 'Quotes' && deleted }
 		function deleteDocumentsOfOrdersBehavior(id, deleted) { return id !== 'kept' }`}
-	task, messages, all := s.newTask(sqlDef, twoCollections), s.newTask(kafkaDef, ordersTransform("")), s.newTask(elasticDef, etldef.Transform{ApplyToAllDocuments: true})
+	behaviorTask, kafkaTask, allDocumentsTask := s.newTask(sqlDef, twoCollections), s.newTask(kafkaDef, ordersTransform("")), s.newTask(elasticDef, etldef.Transform{ApplyToAllDocuments: true})
 	s.put("o", "Orders", `"a":1`)
 	s.put("kept", "Orders", `"a":1`)
 	s.put("q", "Quotes", `"a":1`)
 	s.put("own", "@etl", `"a":1`)
-	task.wantChanges("=o Orders{}", "+kept Orders{}", "+q Orders{}")
-	all.wantChanges(`=o Orders{"a":1}`, `=kept Orders{"a":1}`, `=q Quotes{"a":1}`)
+	behaviorTask.wantChanges("=o Orders{}", "+kept Orders{}", "+q Orders{}")
+	allDocumentsTask.wantChanges(`=o Orders{"a":1}`, `=kept Orders{"a":1}`, `=q Quotes{"a":1}`)
 	for _, id := range []string{"o", "kept", "q"} {
 		s.mustDo(&database.Delete{ID: id})
 	}
-	task.wantChanges("-o", "-q")
-	messages.wantChanges()
+	behaviorTask.wantChanges("-o", "-q")
+	kafkaTask.wantChanges()
 	s.put("q", "Orders", `"a":2`)
-	task.wantChanges("=q Orders{}")
+	behaviorTask.wantChanges("=q Orders{}")
 }
 
 func TestApply_SendsEachRevision(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 
 // attachments returns the attachments of the document that is being transformed.
 func (r *run) attachments() (all []load.Attachment, err error) {
-	if r.row.Extensions.Attachments == nil {
+	if r.feedRow.Extensions.Attachments == nil {
 		return nil, nil
 	}
-	stored, err := attachment.ParseList(r.row.Extensions.Attachments)
+	stored, err := attachment.ParseList(r.feedRow.Extensions.Attachments)
 	db := r.db
 	for _, a := range stored {
 		open := func() (io.ReadCloser, error) { return openContent(db, a.Hash) }

@@ -112,15 +112,15 @@ var trueDoc, _ = jsondoc.Parse([]byte("true"))
 // (see wrap.go) turns into the call. If the script has no such function, callBehavior returns JSON
 // true if defaultResult is set, and null otherwise.
 func (r *run) callBehavior(kind string, lastArg []byte, defaultResult bool) (jsondoc.Value, error) {
-	index := r.transformer.findBehavior(kind, r.row.Collection)
+	index := r.transformer.findBehavior(kind, r.feedRow.Collection)
 	if index < 0 && defaultResult {
 		return trueDoc.Root(), nil
 	} else if index < 0 {
 		return jsondoc.Value{}, nil
 	}
 	text := append(strconv.AppendInt([]byte(`{"f":`), int64(index), 10), `,"a":[`...)
-	if text = append(jsondoc.AppendString(text, r.row.ID), ','); r.transformer.behaviors[index].collection == "" {
-		text = append(jsondoc.AppendString(text, r.row.Collection), ',')
+	if text = append(jsondoc.AppendString(text, r.feedRow.ID), ','); r.transformer.behaviors[index].collection == "" {
+		text = append(jsondoc.AppendString(text, r.feedRow.Collection), ',')
 	}
 	args, err := jsondoc.Parse(append(append(text, lastArg...), "]}"...))
 	if err != nil {
@@ -147,7 +147,7 @@ func (r *run) wantsDelete() (bool, error) {
 	if len(r.transformer.behaviors) == 0 {
 		return true, nil
 	}
-	result, err := r.callBehavior(deleteBehavior, strconv.AppendBool(nil, r.row.Deleted), true)
+	result, err := r.callBehavior(deleteBehavior, strconv.AppendBool(nil, r.feedRow.Deleted), true)
 	return isTruthy(result), err
 }
 

@@ -65,9 +65,9 @@ func didYouMean(word string, candidates ...string) string {
 // define the name. The second loop checks all other calls.
 func (t *Transformer) checkFunctions(info *scriptInfo) error {
 	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
-		isCalled := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) ||
+		isUsed := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) ||
 			name[0] == '$' || slices.Contains(addFunctions, name) && !info.maybeDefined[name]
-		if etlType := typeFunctions[name]; info.mentions(name) && isCalled && etlType != t.def.EtlType &&
+		if etlType := typeFunctions[name]; info.mentions(name) && isUsed && etlType != t.def.EtlType &&
 			(!info.maybeDefined[name] || name[0] == '$') {
 			return t.errorAt(info.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name,
 				etlType, t.def.EtlType)

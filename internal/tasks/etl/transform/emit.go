@@ -43,16 +43,16 @@ func (r *run) Emit(number int, text []byte) (err error) {
 		return r.addRow(r.transformer.targets[number], doc)
 	case number >= targetCount && number-targetCount < len(r.computedTargets):
 		return r.addRow(r.computedTargets[number-targetCount], doc)
-	case len(r.rows) == 0:
+	case len(r.outputRows) == 0:
 	case number == emitPartitions:
-		return setPartitions(&r.rows[len(r.rows)-1], doc.Root())
+		return setPartitions(&r.outputRows[len(r.outputRows)-1], doc.Root())
 	case number == emitRoutingKey && r.transformer.def.BrokerType != connection.RabbitMQ:
 		return errorf("only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
 	case number == emitRoutingKey:
-		r.rows[len(r.rows)-1].RoutingKey = doc.Root().Str()
+		r.outputRows[len(r.outputRows)-1].RoutingKey = doc.Root().Str()
 		return nil
 	case number == emitAttributes:
-		return setAttributes(&r.rows[len(r.rows)-1].Attributes, doc.Root())
+		return setAttributes(&r.outputRows[len(r.outputRows)-1].Attributes, doc.Root())
 	}
 	return errorf("$emit() is not for scripts")
 }
@@ -63,10 +63,10 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	if kind := body.Root().Kind(); kind != jsondoc.Object {
 		return errorf("loadTo() takes an object, not %s", withArticle(kind))
 	}
-	if len(r.rows) == rowsMax {
+	if len(r.outputRows) == rowsMax {
 		return errorf("a document can become at most %d rows", rowsMax)
 	}
-	if r.transformer.isRaven() && strings.EqualFold(target, r.row.Collection) && r.sourceIDRow() != nil {
+	if r.transformer.isRaven() && strings.EqualFold(target, r.feedRow.Collection) && r.sourceIDRow() != nil {
 		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection",
 			target)
 	}
@@ -81,11 +81,11 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 		}
 		body = r.parsed
 	}
-	if r.bodyBytes += len(body.Text()); r.bodyBytes > rowBytesMax && r.transformer.program != nil {
-		return errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+	if r.bodyBytes += len(body.Text()); r.bodyBytes > outputBytesMax && r.transformer.program != nil {
+		return errorf("a document can become at most %d MiB of JSON", outputBytesMax>>20)
 	}
 	row.Body = slices.Clone(body)
-	r.rows = append(r.rows, row)
+	r.outputRows = append(r.outputRows, row)
 	return nil
 }
 
@@ -93,9 +93,9 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 // A document database stores that row under the source document's ID, and all other rows under
 // derived IDs.
 func (r *run) sourceIDRow() *load.Row {
-	for i := range r.rows {
-		if strings.EqualFold(r.rows[i].Target, r.row.Collection) {
-			return &r.rows[i]
+	for i := range r.outputRows {
+		if strings.EqualFold(r.outputRows[i].Target, r.feedRow.Collection) {
+			return &r.outputRows[i]
 		}
 	}
 	return nil

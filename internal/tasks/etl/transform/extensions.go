@@ -20,7 +20,7 @@ const entryBytes = 64
 // that a behavior function selects. A revision gets no counters or time series. addExtensions then
 // adds the size of the extensions of all output rows to r.out.Bytes.
 func (r *run) addExtensions() (err error) {
-	if row := r.sourceIDRow(); row != nil && r.row.Extensions.Flags() != 0 {
+	if row := r.sourceIDRow(); row != nil && r.feedRow.Extensions.Flags() != 0 {
 		if r.transformer.program == nil {
 			row.Attachments, err = r.attachments()
 		}
@@ -31,11 +31,11 @@ func (r *run) addExtensions() (err error) {
 			err = r.addSeries(row)
 		}
 	}
-	for i := range r.rows {
-		for _, a := range r.rows[i].Attachments {
+	for i := range r.outputRows {
+		for _, a := range r.outputRows[i].Attachments {
 			r.out.Bytes += int(a.Size)
 		}
-		r.addExtensionBytes(r.rows[i].Counters, r.rows[i].Series)
+		r.addExtensionBytes(r.outputRows[i].Counters, r.outputRows[i].Series)
 	}
 	return err
 }
@@ -50,7 +50,7 @@ func (r *run) addExtensionBytes(counters []load.Counter, series []load.Series) {
 // addCounters adds the current values of all wanted counters. This covers counter changes that were
 // not sent because they came before the document, or while the script filtered the document out.
 func (r *run) addCounters(row *load.Row) error {
-	for c, err := range r.db.Store().Counters(r.tx, r.row.ID) {
+	for c, err := range r.db.Store().Counters(r.tx, r.feedRow.ID) {
 		isWanted := false
 		if err == nil {
 			isWanted, err = r.wantsCounter(c.Name)
@@ -69,7 +69,7 @@ func (r *run) addCounters(row *load.Row) error {
 // changes. A destination that lacks a series can fetch the entries through Series.Missed. The
 // exception is a feed row that was read again, for a retry or a dry run: its series are sent whole.
 func (r *run) addSeries(row *load.Row) error {
-	for record, err := range r.db.Store().SeriesRecords(r.tx, r.row.ID) {
+	for record, err := range r.db.Store().SeriesRecords(r.tx, r.feedRow.ID) {
 		if err != nil {
 			return err
 		}
@@ -80,10 +80,10 @@ func (r *run) addSeries(row *load.Row) error {
 		if !ok {
 			continue
 		}
-		s := load.Series{Name: record.Name, Missed: backfillFunc(r.db, r.row.ID, record.Name, wanted, r.row.Etag)}
-		if r.row.Refetched {
+		s := load.Series{Name: record.Name, Missed: backfillFunc(r.db, r.feedRow.ID, record.Name, wanted, r.feedRow.Etag)}
+		if r.feedRow.Refetched {
 			s.Deleted, s.Missed = []load.Range{wanted.toRange()}, nil
-			if s.Entries, err = readEntries(r.tx, r.db.Store(), r.row.ID, s.Name, wanted); err != nil {
+			if s.Entries, err = readEntries(r.tx, r.db.Store(), r.feedRow.ID, s.Name, wanted); err != nil {
 				return err
 			}
 		}
@@ -99,21 +99,21 @@ func (r *run) addSeries(row *load.Row) error {
 // If the document's own feed row is still to come, the destination may lack the document, so the
 // change includes it. If the script filters the document out, nothing is sent.
 func (r *run) applyExtensionChange() error {
-	change, part := &r.out.Change, r.row.ExtensionChange
+	change, feedChange := &r.out.Change, r.feedRow.ExtensionChange
 	r.out.Skip = true
 	if r.transformer.program != nil &&
-		!slices.ContainsFunc(r.transformer.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
+		!slices.ContainsFunc(r.transformer.targets, func(name string) bool { return strings.EqualFold(name, r.feedRow.Collection) }) {
 		return nil
 	}
-	for i := range part.Counters {
-		c := &part.Counters[i]
+	for i := range feedChange.Counters {
+		c := &feedChange.Counters[i]
 		if isWanted, err := r.wantsCounter(c.Name); err != nil {
 			return err
 		} else if isWanted {
 			change.Counters = append(change.Counters, load.Counter{Name: c.Name, Value: c.Total, Deleted: !c.Parts.Live()})
 		}
 	}
-	if part.Series != "" {
+	if feedChange.Series != "" {
 		if err := r.addChangedSeries(); err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func (r *run) applyExtensionChange() error {
 	if len(change.Counters)+len(change.Series) == 0 {
 		return nil
 	}
-	if part.BeforeDocument {
+	if feedChange.BeforeDocument {
 		err := r.buildRows()
 		row := r.sourceIDRow()
 		if err != nil || row == nil {
@@ -139,23 +139,23 @@ func (r *run) applyExtensionChange() error {
 // clear that part first. The feed has the name of the series in lower case, so the original
 // spelling is looked up.
 func (r *run) addChangedSeries() error {
-	part, store := r.row.ExtensionChange, r.db.Store()
-	s := load.Series{Name: part.Series}
-	if _, storedName, ok, err := store.StoredSeries(r.tx, r.row.ID, s.Name); err != nil {
+	feedChange, store := r.feedRow.ExtensionChange, r.db.Store()
+	s := load.Series{Name: feedChange.Series}
+	if _, storedName, ok, err := store.StoredSeries(r.tx, r.feedRow.ID, s.Name); err != nil {
 		return err
 	} else if ok {
 		s.Name = storedName
 	}
 	wanted, ok, err := r.wantedSeriesRange(s.Name)
-	changed := timeRange{max(wanted.from, part.From), min(wanted.to, part.To)}
+	changed := timeRange{max(wanted.from, feedChange.From), min(wanted.to, feedChange.To)}
 	if err != nil || !ok || changed.from > changed.to {
 		return err
 	}
-	if part.Cleared {
+	if feedChange.Cleared {
 		s.Deleted = []load.Range{changed.toRange()}
 	}
-	s.Entries, err = readEntries(r.tx, store, r.row.ID, s.Name, changed)
-	s.Missed = backfillFunc(r.db, r.row.ID, s.Name, wanted, r.row.Etag)
+	s.Entries, err = readEntries(r.tx, store, r.feedRow.ID, s.Name, changed)
+	s.Missed = backfillFunc(r.db, r.feedRow.ID, s.Name, wanted, r.feedRow.Etag)
 	r.out.Change.Series = []load.Series{s}
 	return err
 }
@@ -182,7 +182,7 @@ func (r timeRange) toRange() load.Range { return load.Range{From: r.from.Time(),
 // revision it returns the value stored in the revision, whose metadata has an object of values
 // instead of an array of names.
 func (r *run) counter(name string) (*load.Counter, error) {
-	if stored := r.row.Extensions.Counters; len(stored) == 0 {
+	if stored := r.feedRow.Extensions.Counters; len(stored) == 0 {
 		return nil, nil
 	} else if stored[0] == '{' {
 		values, err := jsondoc.Parse(stored)
@@ -193,7 +193,7 @@ func (r *run) counter(name string) (*load.Counter, error) {
 		}
 		return nil, err
 	}
-	c, ok, err := r.db.Store().Counter(r.tx, r.row.ID, name)
+	c, ok, err := r.db.Store().Counter(r.tx, r.feedRow.ID, name)
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -203,12 +203,12 @@ func (r *run) counter(name string) (*load.Counter, error) {
 // series returns the entries within bounds of the document's time series with the given name, or
 // nil if there is no such series.
 func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
-	_, record, ok, err := r.db.Store().Series(r.tx, r.row.ID, name)
+	_, record, ok, err := r.db.Store().Series(r.tx, r.feedRow.ID, name)
 	if err != nil || !ok {
 		return nil, err
 	}
 	s := &load.Series{Name: record.Name}
-	s.Entries, err = readEntries(r.tx, r.db.Store(), r.row.ID, name, bounds)
+	s.Entries, err = readEntries(r.tx, r.db.Store(), r.feedRow.ID, name, bounds)
 	if r.loadedEntries += len(s.Entries); err == nil && r.loadedEntries > entriesMax {
 		return nil, errorf("a script can load at most %d entries of time series for a document", entriesMax)
 	}

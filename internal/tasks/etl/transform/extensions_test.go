@@ -35,12 +35,12 @@ func TestApply_SendsAttachmentsCountersAndSeries(t *testing.T) {
 	must(t, err)
 	s.mustDo(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: "o", Name: "File", Content: content}})
 
-	const reads = "loadToOrders({f: loadAttachment('file'), c: loadCounter('likes') + 1, s: loadTimeSeries('heat', null, new Date(0)), has: [hasAttachment('x'), hasCounter('LIKES'), getAttachments()[0].Size]})"
-	const rest = `"c":3,"s":[{"Timestamp":"1970-01-01T00:00:00.0000000Z","Tag":"t","Values":[1]}],"has":[false,true,3]}`
-	s.newTask(kafkaDef, ordersTransform(reads)).wantChanges(`+o Orders{"f":"b25l",` + rest)
-	sqlTask := s.newTask(sqlDef, ordersTransform(reads))
-	sqlTask.wantChanges(`=o Orders{"f":null,` + rest + " blob f=File")
-	opened, err := sqlTask.last.Change.Rows[0].Blobs["f"].Open()
+	const readExtensionsScript = "loadToOrders({f: loadAttachment('file'), c: loadCounter('likes') + 1, s: loadTimeSeries('heat', null, new Date(0)), has: [hasAttachment('x'), hasCounter('LIKES'), getAttachments()[0].Size]})"
+	const otherProperties = `"c":3,"s":[{"Timestamp":"1970-01-01T00:00:00.0000000Z","Tag":"t","Values":[1]}],"has":[false,true,3]}`
+	s.newTask(kafkaDef, ordersTransform(readExtensionsScript)).wantChanges(`+o Orders{"f":"b25l",` + otherProperties)
+	sqlTask := s.newTask(sqlDef, ordersTransform(readExtensionsScript))
+	sqlTask.wantChanges(`=o Orders{"f":null,` + otherProperties + " blob f=File")
+	opened, err := sqlTask.lastResult.Change.Rows[0].Blobs["f"].Open()
 	must(t, err)
 	if text, err := io.ReadAll(opened); string(text) != "one" || err != nil || opened.Close() != nil {
 		t.Errorf("attachment content = %q, %v; want one", text, err)

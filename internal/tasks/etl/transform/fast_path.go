@@ -124,13 +124,13 @@ func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
 func (r *run) runFastPath() bool {
 	for i := range r.transformer.fastPath {
 		statement := &r.transformer.fastPath[i]
-		body, ok := r.row.Data, true
+		body, ok := r.feedRow.Data, true
 		if statement.columns != nil {
 			body, ok = r.project(statement.columns)
 		}
 		if !ok || r.addRow(statement.target, body) != nil {
-			clear(r.rows)
-			r.rows, r.bodyBytes = r.rows[:0], 0
+			clear(r.outputRows)
+			r.outputRows, r.bodyBytes = r.outputRows[:0], 0
 			return false
 		}
 	}
@@ -140,7 +140,7 @@ func (r *run) runFastPath() bool {
 // project builds an object with the given columns. The result points into scratch memory. ok is
 // false if the engine has to evaluate the columns.
 func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
-	text, root := append(r.text[:0], '{'), r.row.Data.Root()
+	text, root := append(r.text[:0], '{'), r.feedRow.Data.Root()
 	for i := range columns {
 		c := &columns[i]
 		v, exists := root, true
@@ -160,7 +160,7 @@ func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
 		}
 		switch text = append(text, c.name...); {
 		case c.path == nil:
-			text = jsondoc.AppendString(text, r.row.ID)
+			text = jsondoc.AppendString(text, r.feedRow.ID)
 		case exists:
 			text = v.AppendJSON(text)
 		default:

@@ -82,9 +82,9 @@ func (s sourceDB) put(id, collection, properties string) {
 // testTask is a transform with its cursor.
 type testTask struct {
 	*transform.Transformer
-	db     sourceDB
-	cursor *feed.Cursor
-	last   transform.Result
+	db         sourceDB
+	cursor     *feed.Cursor
+	lastResult transform.Result
 }
 
 func (s sourceDB) newTask(def etldef.Definition, t etldef.Transform) *testTask {
@@ -107,10 +107,10 @@ func (tt *testTask) wantChanges(lines ...string) {
 	must(t, tt.db.View(func(tx *storage.ReadTx) error {
 		for row, err := range tt.cursor.Read(tx) {
 			must(t, err)
-			if tt.last, err = tt.Apply(context.Background(), tt.db.DB, tx, row); err != nil {
+			if tt.lastResult, err = tt.Apply(context.Background(), tt.db.DB, tx, row); err != nil {
 				got = append(got, fmt.Sprintf("%T %v", err, err))
-			} else if !tt.last.Skip {
-				got = append(got, describe(&tt.last.Change))
+			} else if !tt.lastResult.Skip {
+				got = append(got, describe(&tt.lastResult.Change))
 			}
 			tt.cursor.Done(row.Etag)
 		}

@@ -56,13 +56,13 @@ func (r *run) Call(_ context.Context, name string, args []script.Value) (script.
 	case "target":
 		return r.computedTarget(c.arg(0).Str())
 	case "lastRow":
-		return numberValue(int64(len(r.rows) - 1))
+		return numberValue(int64(len(r.outputRows) - 1))
 	case "getAttachments":
-		return metadataList(r.row.Extensions.Attachments)
+		return metadataList(r.feedRow.Extensions.Attachments)
 	case "getCounters":
-		return metadataList(r.row.Extensions.Counters)
+		return metadataList(r.feedRow.Extensions.Counters)
 	case "getTimeSeries":
-		return metadataList(r.row.Extensions.TimeSeries)
+		return metadataList(r.feedRow.Extensions.TimeSeries)
 	case "hasAttachment", "loadAttachment", "hasCounter", "loadCounter", "hasTimeSeries", "loadTimeSeries":
 		return r.callExtensionFunction(c)
 	case "addAttachment", "addCounter", "addTimeSeries":
@@ -112,7 +112,7 @@ func (r *run) computedTarget(name string) (script.Value, error) {
 // revision. The load functions always read the database.
 func (r *run) callDocumentFunction(c hostCall) (_ script.Value, err error) {
 	id, store := c.arg(0).Str(), r.db.Store()
-	doc, ok, isLoad := r.row.Document, !r.row.Deleted, strings.HasSuffix(c.name, "load")
+	doc, ok, isLoad := r.feedRow.Document, !r.feedRow.Deleted, strings.HasSuffix(c.name, "load")
 	if id == "" {
 		return nullValue(nil)
 	}
@@ -188,10 +188,10 @@ func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 // deletes all entries that the destination has for it.
 func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
-	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {
+	if !ok || i < 0 || i >= int64(len(r.outputRows)) || len(c.args) < 2 || len(c.args) > 3 {
 		return errorf("%s() takes what load%s() returns, and before that another name if you like", c.name, c.name[len("add"):])
 	}
-	row, arg, name := &r.rows[i], c.arg(len(c.args)-1), ""
+	row, arg, name := &r.outputRows[i], c.arg(len(c.args)-1), ""
 	if len(c.args) == 3 {
 		if name, err = c.stringArg(1); err != nil {
 			return err

@@ -14,11 +14,11 @@ const (
 	timeMax  = 10 * time.Second
 	// hostCallsMax limits the calls of host functions in one run, such as load(). The rows that
 	// loadTo emits count toward rowsMax instead.
-	callsMax = 16 << 10
+	hostCallsMax = 16 << 10
 	// rowsMax and outputBytesMax limit the output for one document: the number of loadTo calls, and
 	// the total size of their JSON.
-	rowsMax     = 64 << 10
-	rowBytesMax = 64 << 20
+	rowsMax        = 64 << 10
+	outputBytesMax = 64 << 20
 	// entriesMax limits the time series entries that are read at once, to about 60 MB.
 	entriesMax = 1 << 20
 	// targetBytesMax limits the name of a target, such as a table, a collection or a topic.
@@ -29,5 +29,5 @@ const (
 const scratchBytesMax = 1 << 20
 
 var scriptLimits = script.Limits{
-	Steps: stepsMax, Time: timeMax, HostCalls: callsMax, ResultBytes: rowBytesMax, MemoryBytes: 2 * rowBytesMax,
+	Steps: stepsMax, Time: timeMax, HostCalls: hostCallsMax, ResultBytes: outputBytesMax, MemoryBytes: 2 * outputBytesMax,
 }

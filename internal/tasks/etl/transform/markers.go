@@ -71,8 +71,8 @@ func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMark
 // JSON cannot express: attachment contents and column types.
 func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
 	mark, _ := v.Field(marker)
-	hasBlobs := r.transformer.def.EtlType == connection.SQL || r.transformer.def.EtlType == connection.Olap
-	if a := r.resolveMarker(v).attachment; a != nil && hasBlobs {
+	supportsBlobs := r.transformer.def.EtlType == connection.SQL || r.transformer.def.EtlType == connection.Olap
+	if a := r.resolveMarker(v).attachment; a != nil && supportsBlobs {
 		if row.Blobs == nil {
 			row.Blobs = map[string]load.Attachment{}
 		}
@@ -123,8 +123,8 @@ func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) 
 // base64, a counter's value, the entries of a time series, or the value that was passed to
 // varchar() or nvarchar().
 func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
-	if len(dst) > rowBytesMax {
-		return dst, errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+	if len(dst) > outputBytesMax {
+		return dst, errorf("a document can become at most %d MiB of JSON", outputBytesMax>>20)
 	}
 	switch loaded := r.resolveMarker(v); {
 	case loaded.attachment != nil:
@@ -142,9 +142,9 @@ func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 }
 
 func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
-	if int64(len(dst))+a.Size/3*4 > rowBytesMax {
+	if int64(len(dst))+a.Size/3*4 > outputBytesMax {
 		return dst, errorf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name,
-			a.Size, rowBytesMax>>20)
+			a.Size, outputBytesMax>>20)
 	}
 	content, err := a.Open()
 	if err != nil {

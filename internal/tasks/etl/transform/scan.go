@@ -46,7 +46,7 @@ func scanScript(source string) *scriptInfo {
 	}
 	closers, depths := matchBrackets(tokens)
 	declared := map[string]bool{}
-	var loads []int
+	var loadTokenIndexes []int
 	for i, t := range tokens {
 		if t.Kind != javascript.Name {
 			continue
@@ -71,10 +71,10 @@ func scanScript(source string) *scriptInfo {
 		}
 		isKey := tokenAt(i+1).Is(":") && (before.Is("{") || before.Is(","))
 		if strings.HasPrefix(t.Text, loadPrefix) && !isKey {
-			loads = append(loads, i)
+			loadTokenIndexes = append(loadTokenIndexes, i)
 		}
 	}
-	for _, i := range loads {
+	for _, i := range loadTokenIndexes {
 		if !declared[tokens[i].Text] {
 			info.addLoad(tokens[i], tokenAt(i+1), tokenAt(i+2), tokenAt(i+3))
 		}

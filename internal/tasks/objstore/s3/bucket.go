@@ -23,12 +23,12 @@ import (
 
 // Bucket is a target in a folder of an S3 bucket.
 type Bucket struct {
-	session      *objstore.Session
-	transport    *transport.Transport
-	name, prefix string
+	session            *objstore.Session
+	transport          *transport.Transport
+	bucketName, prefix string
 	// lacksConditionalPut is set once the server has reported that it does not support
 	// If-None-Match. Later uploads then omit that header.
-	unconditional atomic.Bool
+	lacksConditionalPut atomic.Bool
 
 	clientMu sync.Mutex
 	client   *minio.Core
@@ -38,7 +38,7 @@ type Bucket struct {
 // New returns the target without connecting to it.
 func New(session *objstore.Session) *Bucket {
 	s := session.Destination.S3
-	return &Bucket{session: session, transport: transport.New(session), name: s.BucketName, prefix: objstore.Prefix(s.RemoteFolderName)}
+	return &Bucket{session: session, transport: transport.New(session), bucketName: s.BucketName, prefix: objstore.Prefix(s.RemoteFolderName)}
 }
 
 // cachedClient returns the client for s. It creates a new one if the settings have changed, as they
@@ -86,7 +86,7 @@ func (b *Bucket) do(ctx context.Context, action, name string, request func(*mini
 
 func (b *Bucket) stat(ctx context.Context, action, name string) (info minio.ObjectInfo, err error) {
 	err = b.do(ctx, action, name, func(c *minio.Core) error {
-		info, err = c.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})
+		info, err = c.StatObject(ctx, b.bucketName, b.prefix+name, minio.StatObjectOptions{})
 		return err
 	})
 	return info, err
@@ -107,7 +107,7 @@ func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.R
 	var body io.ReadCloser
 	var header http.Header
 	err := b.do(ctx, "read", name, func(c *minio.Core) (err error) {
-		body, _, header, err = c.GetObject(ctx, b.name, b.prefix+name, options)
+		body, _, header, err = c.GetObject(ctx, b.bucketName, b.prefix+name, options)
 		return err
 	})
 	if errors.Is(err, errBeyondEnd) {
@@ -126,7 +126,7 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[objstore.Obj
 	return func(yield func(objstore.Object, error) bool) {
 		options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, FetchOwner: new(false)}
 		err := b.do(ctx, "list", "", func(c *minio.Core) error {
-			for o := range c.ListObjectsIter(ctx, b.name, options) {
+			for o := range c.ListObjectsIter(ctx, b.bucketName, options) {
 				if o.Err != nil {
 					return o.Err
 				}
@@ -161,7 +161,7 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 			}
 		}
 		err = b.do(ctx, "delete", name, func(c *minio.Core) error {
-			return c.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{VersionID: info.VersionID})
+			return c.RemoveObject(ctx, b.bucketName, b.prefix+name, minio.RemoveObjectOptions{VersionID: info.VersionID})
 		})
 	}
 	if _, missing := errors.AsType[*objstore.MissingError](err); missing {

@@ -57,7 +57,7 @@ func (b *Bucket) create(
 	ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error,
 ) error {
 	return b.do(ctx, "write", name, func(c *minio.Core) error {
-		if b.unconditional.Load() {
+		if b.lacksConditionalPut.Load() {
 			return request(c, options)
 		}
 		conditional := options
@@ -65,7 +65,7 @@ func (b *Bucket) create(
 		err := request(c, conditional)
 		if minio.ToErrorResponse(err).Code == "NotImplemented" {
 			if err = request(c, options); err == nil {
-				b.unconditional.Store(true)
+				b.lacksConditionalPut.Store(true)
 			}
 		}
 		return err
@@ -79,7 +79,7 @@ func (b *Bucket) putSingle(ctx context.Context, name string, c objstore.Content,
 		return err
 	}
 	return b.create(ctx, name, options, func(client *minio.Core, options minio.PutObjectOptions) error {
-		_, err := client.PutObject(ctx, b.name, b.prefix+name, c.Reader(), c.Size,
+		_, err := client.PutObject(ctx, b.bucketName, b.prefix+name, c.Reader(), c.Size,
 			base64.StdEncoding.EncodeToString(md5), hex.EncodeToString(c.SHA256[:]), options)
 		return err
 	})
@@ -89,7 +89,7 @@ func (b *Bucket) putSingle(ctx context.Context, name string, c objstore.Content,
 func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Part, options minio.PutObjectOptions) error {
 	key, id := b.prefix+name, ""
 	err := b.do(ctx, "write", name, func(c *minio.Core) (err error) {
-		id, err = c.NewMultipartUpload(ctx, b.name, key, options)
+		id, err = c.NewMultipartUpload(ctx, b.bucketName, key, options)
 		return err
 	})
 	if err != nil {
@@ -99,7 +99,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Par
 	err = b.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {
 		return b.do(ctx, "write", name, func(c *minio.Core) error {
 			options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(md5), DisableContentSha256: true}
-			part, err := c.PutObjectPart(ctx, b.name, key, id, p.Index+1, p.Reader(), p.Size, options)
+			part, err := c.PutObjectPart(ctx, b.bucketName, key, id, p.Index+1, p.Reader(), p.Size, options)
 			sent[p.Index] = minio.CompletePart{PartNumber: p.Index + 1, ETag: part.ETag}
 			return err
 		})
@@ -107,7 +107,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Par
 	if err == nil {
 		err = b.session.Backoff.Extended().Do(ctx, b.Location(), func() error {
 			return b.create(ctx, name, minio.PutObjectOptions{}, func(c *minio.Core, options minio.PutObjectOptions) error {
-				_, err := c.CompleteMultipartUpload(ctx, b.name, key, id, sent, options)
+				_, err := c.CompleteMultipartUpload(ctx, b.bucketName, key, id, sent, options)
 				return err
 			})
 		})
@@ -123,7 +123,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Par
 // abort cancels the multipart upload with the given ID. An upload that no longer exists, which
 // convertError reports as errNameTaken, is not an error.
 func (b *Bucket) abort(ctx context.Context, name, id string) error {
-	err := b.do(ctx, "clean up", name, func(c *minio.Core) error { return c.AbortMultipartUpload(ctx, b.name, b.prefix+name, id) })
+	err := b.do(ctx, "clean up", name, func(c *minio.Core) error { return c.AbortMultipartUpload(ctx, b.bucketName, b.prefix+name, id) })
 	if errors.Is(err, errNameTaken) {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 	for page := (minio.ListMultipartUploadsResult{IsTruncated: true}); page.IsTruncated; {
 		key, id := page.NextKeyMarker, page.NextUploadIDMarker
 		err := b.do(ctx, "clean up", "", func(c *minio.Core) (err error) {
-			page, err = c.ListMultipartUploads(ctx, b.name, b.prefix, key, id, "", 1000)
+			page, err = c.ListMultipartUploads(ctx, b.bucketName, b.prefix, key, id, "", 1000)
 			return err
 		})
 		if errors.Is(err, errNameTaken) { // some servers return NoSuchUpload instead of an empty list

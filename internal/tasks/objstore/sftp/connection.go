@@ -28,7 +28,7 @@ type connection struct {
 	ssh          *ssh.Client
 	client       *sftp.Client
 	stallTimeout time.Duration
-	timer        *time.Timer
+	stallTimer   *time.Timer
 
 	mu           sync.Mutex
 	waitingCalls int
@@ -68,7 +68,7 @@ func (c *connection) receive(r io.Reader, p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.waitingCalls > 0 {
-		c.timer.Reset(c.stallTimeout)
+		c.stallTimer.Reset(c.stallTimeout)
 	}
 	return n, err
 }
@@ -80,11 +80,11 @@ func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return c.run(ctx, requests)
+	return c.withClientEvenIfCanceled(ctx, requests)
 }
 
 // withClientEvenIfCanceled is like withClient, but calls requests even if ctx is already canceled.
-func (c *connection) run(ctx context.Context, requests func(*sftp.Client) error) error {
+func (c *connection) withClientEvenIfCanceled(ctx context.Context, requests func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)
 	defer context.AfterFunc(ctx, func() {
@@ -113,10 +113,10 @@ func (c *connection) addWaiting(delta int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.waitingCalls == 0 {
-		c.timer.Reset(c.stallTimeout)
+		c.stallTimer.Reset(c.stallTimeout)
 	}
 	if c.waitingCalls += delta; c.waitingCalls == 0 {
-		c.timer.Stop()
+		c.stallTimer.Stop()
 	}
 }
 
@@ -154,5 +154,5 @@ func (c *connection) close() {
 
 // closeFile closes a file and ignores errors. It runs even if ctx is canceled.
 func (c *connection) closeFile(ctx context.Context, file *sftp.File) {
-	_ = c.run(ctx, func(*sftp.Client) error { return file.Close() })
+	_ = c.withClientEvenIfCanceled(ctx, func(*sftp.Client) error { return file.Close() })
 }

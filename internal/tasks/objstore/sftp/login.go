@@ -109,8 +109,8 @@ func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientC
 		return nil, err
 	}
 	c := &connection{netConn: netConn, stallTimeout: f.session.StallTimeout}
-	c.timer = time.AfterFunc(c.stallTimeout, func() { c.fail(fmt.Errorf("the connection stalled for %v", c.stallTimeout)) })
-	defer c.timer.Stop()
+	c.stallTimer = time.AfterFunc(c.stallTimeout, func() { c.fail(fmt.Errorf("the connection stalled for %v", c.stallTimeout)) })
+	defer c.stallTimer.Stop()
 	defer context.AfterFunc(ctx, func() { c.fail(ctx.Err()) })()
 	if err := c.start(address, &config); err != nil {
 		c.fail(err)

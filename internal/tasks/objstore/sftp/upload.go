@@ -66,7 +66,7 @@ func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Conte
 
 // writePart writes p at offset off of a file, and syncs and closes the file. The first part creates
 // the file. buf is scratch space.
-func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, off int64, buf []byte) error {
+func (f *Folder) writePart(ctx context.Context, remotePath string, p objstore.Part, off int64, buf []byte) error {
 	conn, err := f.currentConnection(ctx)
 	if err != nil {
 		return err
@@ -74,9 +74,9 @@ func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, of
 	var file *sftp.File
 	err = conn.withClient(ctx, func(c *sftp.Client) (err error) {
 		if p.Index > 0 {
-			file, err = c.OpenFile(name, os.O_WRONLY)
+			file, err = c.OpenFile(remotePath, os.O_WRONLY)
 		} else {
-			file, err = createFile(c, name)
+			file, err = createFile(c, remotePath)
 		}
 		return err
 	})
@@ -103,12 +103,12 @@ func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, of
 }
 
 // createFile opens a file for writing, and creates it and its parent directories if necessary.
-func createFile(c *sftp.Client, name string) (*sftp.File, error) {
+func createFile(c *sftp.Client, remotePath string) (*sftp.File, error) {
 	const flags = os.O_WRONLY | os.O_CREATE
-	file, err := c.OpenFile(name, flags)
+	file, err := c.OpenFile(remotePath, flags)
 	if errors.Is(err, os.ErrNotExist) {
-		if err = c.MkdirAll(path.Dir(name)); err == nil {
-			file, err = c.OpenFile(name, flags)
+		if err = c.MkdirAll(path.Dir(remotePath)); err == nil {
+			file, err = c.OpenFile(remotePath, flags)
 		}
 	}
 	if err == nil {
@@ -129,7 +129,7 @@ func syncFile(c *sftp.Client, file *sftp.File) error {
 // and reports that the name is taken. The existing file then comes from a concurrent writer, or
 // from an earlier attempt whose response was lost.
 func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, err error) {
-	if taken, err = f.rename(ctx, temp, name); err != nil {
+	if taken, err = f.renameIfFree(ctx, temp, name); err != nil {
 		return false, err
 	}
 	return taken, f.withClient(ctx, func(c *sftp.Client) error {
@@ -142,7 +142,7 @@ func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, er
 }
 
 // renameIfFree renames temp to name, unless name exists; it then reports that the name is taken.
-func (f *Folder) rename(ctx context.Context, temp, name string) (taken bool, err error) {
+func (f *Folder) renameIfFree(ctx context.Context, temp, name string) (taken bool, err error) {
 	select {
 	case f.renameSem <- struct{}{}:
 		defer func() { <-f.renameSem }()

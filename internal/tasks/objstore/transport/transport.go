@@ -48,7 +48,7 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.WithContext(ctx)
 	if req.Body != nil && req.Body != http.NoBody {
 		body := req.Body
-		req.Body, req.GetBody = objstore.ReadCloser(func(p []byte) (int, error) { return x.send(body, p) }, body.Close), nil
+		req.Body, req.GetBody = objstore.ReadCloser(func(p []byte) (int, error) { return x.readRequestBody(body, p) }, body.Close), nil
 	}
 	resp, err := t.next.RoundTrip(req)
 	x.markResponded()
@@ -57,7 +57,7 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	body := resp.Body
-	resp.Body = objstore.ReadCloser(func(p []byte) (int, error) { return x.receive(body, p) }, func() error {
+	resp.Body = objstore.ReadCloser(func(p []byte) (int, error) { return x.readResponseBody(body, p) }, func() error {
 		defer cancel(nil)
 		return body.Close()
 	})
@@ -81,7 +81,7 @@ type exchange struct {
 
 // readRequestBody reads the next bytes for net/http to send. It stops the timer during the read,
 // because waiting for the local content or a rate limit is not a network stall.
-func (x *exchange) send(body io.Reader, p []byte) (int, error) {
+func (x *exchange) readRequestBody(body io.Reader, p []byte) (int, error) {
 	x.sendMu.Lock()
 	defer x.sendMu.Unlock()
 	if x.responded {
@@ -101,7 +101,7 @@ func (x *exchange) markResponded() {
 
 // readResponseBody reads the next bytes of the response. The timer runs only during the read,
 // because the time that the caller takes between reads is not a network stall.
-func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
+func (x *exchange) readResponseBody(body io.Reader, p []byte) (int, error) {
 	x.timer.Reset(x.stallTimeout)
 	defer x.timer.Stop()
 	n, err := body.Read(p)

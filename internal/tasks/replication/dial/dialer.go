@@ -120,11 +120,11 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 	if a.force {
 		params.Set("here", "true")
 	}
-	learned := !slices.Contains(d.settings.URLs, a.url)
+	isLearned := !slices.Contains(d.settings.URLs, a.url)
 	// Make the node verify the database ID. If the other cluster is reached through a tunnel, the
 	// addresses that it reports are those of its own network. In this network, they may lead to an
 	// unrelated database with the same name.
-	if learned {
+	if isLearned {
 		params.Set("databaseId", d.Known.DatabaseID)
 		timeout = learnedTimeout
 	}
@@ -140,7 +140,7 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 	case upgrader.err == nil:
 		return nil, errors.New("the response does not open a WebSocket: let the proxy pass the headers Upgrade and Connection")
 	}
-	if refusal, ok := errors.AsType[*remote.RefusedError](upgrader.err); ok && !learned {
+	if refusal, ok := errors.AsType[*remote.RefusedError](upgrader.err); ok && !isLearned {
 		return nil, d.explainRefusal(attemptCtx, a.url, refusal, upgrader.err)
 	}
 	return nil, upgrader.err

@@ -94,13 +94,13 @@ func TestConnect_FailsOverToLearnedAddresses(t *testing.T) {
 // preferred node is down, the Dialer returns to the first node, provided that it offers to serve as
 // a fallback.
 func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
-	tunnel, preferred := startFakeNode(t, "one"), startFakeNode(t, "one")
-	tunnel.response.URLs, tunnel.response.Why, tunnel.response.Otherwise = []string{preferred.URL}, "the hub prefers B", true
-	d := newDialer(t, loopbackOnly(), tunnel.URL)
+	configured, preferred := startFakeNode(t, "one"), startFakeNode(t, "one")
+	configured.response.URLs, configured.response.Why, configured.response.Otherwise = []string{preferred.URL}, "the hub prefers B", true
+	d := newDialer(t, loopbackOnly(), configured.URL)
 	wantConnect(t, d, preferred.URL)
 	preferred.Close()
-	wantConnect(t, d, tunnel.URL)
-	tunnel.response.Otherwise = false
+	wantConnect(t, d, configured.URL)
+	configured.response.Otherwise = false
 	wantConnect(t, d, "the hub prefers B")
 }
 
@@ -129,9 +129,9 @@ func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
 func TestConnect_EnforcesPolicyAndTLS(t *testing.T) {
 	a := startFakeNode(t, "one")
 	wantConnect(t, newDialer(t, connection.Node{}, a.URL), "Outgoing.AllowLoopback")
-	encrypted := loopbackOnly()
-	encrypted.RequireTLS = true
-	wantConnect(t, newDialer(t, encrypted, a.URL), "does not use TLS")
+	requiringTLS := loopbackOnly()
+	requiringTLS.RequireTLS = true
+	wantConnect(t, newDialer(t, requiringTLS, a.URL), "does not use TLS")
 }
 
 func TestParseResponse_DropsUnsafeAddresses(t *testing.T) {

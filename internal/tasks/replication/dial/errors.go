@@ -31,11 +31,11 @@ func (e *UnreachableError) Error() string {
 	return text
 }
 
-func (e *UnreachableError) add(address string, configured bool, err error) {
+func (e *UnreachableError) add(address string, isInConnectionString bool, err error) {
 	if op, ok := errors.AsType[*net.OpError](err); ok { // omit the local port, which differs on each attempt
 		err = op.Err
 	}
-	if reason := address + ": " + err.Error(); configured {
+	if reason := address + ": " + err.Error(); isInConnectionString {
 		e.Reasons = append(e.Reasons, reason)
 	} else {
 		e.Others = append(e.Others, reason)

@@ -10,7 +10,7 @@ import (
 // Each case gives a hub, the paths with which the sink's certificate is registered, the directions
 // that the sink requests, and the directions that it must be granted. 0 means that Grant fails.
 func TestGrant_IntersectsModes(t *testing.T) {
-	const down, up, both = repldef.HubToSink, repldef.SinkToHub, repldef.HubToSink | repldef.SinkToHub
+	const toSink, toHub, both = repldef.HubToSink, repldef.SinkToHub, repldef.HubToSink | repldef.SinkToHub
 	check := func(hub repldef.Hub, registered repldef.Paths, requested, want repldef.Mode) {
 		t.Helper()
 		if got, err := hub.Grant(hub.CertificateRights(registered), requested); got != want || (err != nil) != (want == 0) {
@@ -19,12 +19,12 @@ func TestGrant_IntersectsModes(t *testing.T) {
 	}
 	noPaths, hubToSinkOnly := repldef.Paths{}, repldef.Paths{HubToSink: []string{"a/*"}}
 	check(repldef.Hub{Mode: both}, noPaths, both, both)
-	check(repldef.Hub{Mode: both}, noPaths, up, up)
-	check(repldef.Hub{Mode: down}, noPaths, both, down)
-	check(repldef.Hub{Mode: down}, noPaths, up, 0)
-	check(repldef.Hub{Mode: both, WithFiltering: true}, hubToSinkOnly, both, down)
+	check(repldef.Hub{Mode: both}, noPaths, toHub, toHub)
+	check(repldef.Hub{Mode: toSink}, noPaths, both, toSink)
+	check(repldef.Hub{Mode: toSink}, noPaths, toHub, 0)
+	check(repldef.Hub{Mode: both, WithFiltering: true}, hubToSinkOnly, both, toSink)
 	// turning filtering off does not widen a certificate's rights
-	check(repldef.Hub{Mode: both}, hubToSinkOnly, both, down)
+	check(repldef.Hub{Mode: both}, hubToSinkOnly, both, toSink)
 	// turning filtering on locks out certificates without paths
 	check(repldef.Hub{Mode: both, WithFiltering: true}, noPaths, both, 0)
 }

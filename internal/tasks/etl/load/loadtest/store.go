@@ -61,12 +61,12 @@ type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
 	// checkpoints has the last checkpoint of each transform, by load.Options.Task.
-	tasks      map[string]load.Checkpoint
-	deliveries []Delivery
-	sizes      []int
-	begins     int
-	open       int
-	violations []string
+	checkpoints map[string]load.Checkpoint
+	deliveries  []Delivery
+	sizes       []int
+	begins      int
+	open        int
+	violations  []string
 }
 
 // Configure calls change with the store's lock held, to modify the behavior or any state that its
@@ -188,12 +188,12 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.tasks == nil {
-		s.tasks = map[string]load.Checkpoint{}
+	if s.checkpoints == nil {
+		s.checkpoints = map[string]load.Checkpoint{}
 	}
-	last := s.tasks[d.options.Task]
+	last := s.checkpoints[d.options.Task]
 	if term > last.Term {
-		s.tasks[d.options.Task] = load.Checkpoint{Term: term, Position: last.Position}
+		s.checkpoints[d.options.Task] = load.Checkpoint{Term: term, Position: last.Position}
 	}
 	switch {
 	case !s.behavior.Fenced:
@@ -214,7 +214,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last := s.tasks[d.options.Task]
+	last := s.checkpoints[d.options.Task]
 	if s.behavior.Fenced && (checkpoint.Term != last.Term || fault == Late && checkpoint.Number <= last.Number) {
 		return load.ErrFenced
 	}
@@ -227,7 +227,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 		return refused
 	}
 	if checkpoint.Term == last.Term {
-		s.tasks[d.options.Task] = checkpoint
+		s.checkpoints[d.options.Task] = checkpoint
 	}
 	if fault == LostCommit {
 		return errDown
@@ -281,6 +281,6 @@ func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *l
 func (s *Store) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	tasks, deliveries := maps.Clone(s.tasks), slices.Clone(s.deliveries)
-	return func() { s.Configure(func(*Behavior) { s.tasks, s.deliveries = tasks, deliveries }) }
+	tasks, deliveries := maps.Clone(s.checkpoints), slices.Clone(s.deliveries)
+	return func() { s.Configure(func(*Behavior) { s.checkpoints, s.deliveries = tasks, deliveries }) }
 }
