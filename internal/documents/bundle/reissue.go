@@ -11,9 +11,9 @@ import (
 const reissueRowsMax = 1024
 
 // Fork repairs a replica that has reused the etags after end. It ends the current epoch at end and
-// starts next. It then reissues the documents, tombstones, counters and time series written since
-// end as writes of the new epoch, so that other replicas accept them as new. After an error, the
-// caller must roll back tx.
+// starts next. It then reissues the documents, attachments, tombstones, counters and time series
+// written since end as writes of the new epoch, so that other replicas accept them as new. After an
+// error, the caller must roll back tx.
 func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.Epoch) error {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -68,6 +68,9 @@ func (s *Store) nextReissueBatch(tx storage.Tx, end changevector.Entry, after, l
 // reissue rewrites one row as a write of the current epoch.
 func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
 	if !item.Kind.isExtensionRow() {
+		if err := s.reissueAttachments(tx, item.ID, end); err != nil {
+			return err
+		}
 		return s.Reissue(tx, item.ID, end)
 	}
 	r, _, err := row.Decode(item.Row)
@@ -82,4 +85,39 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	// unchanged, and adds the entry of that epoch to the stored row.
 	item.Row = replaceRowVector(item.Kind, &r, string(vector))
 	return s.applyExtensionRow(tx, item)
+}
+
+// reissueAttachments gives a change vector of the current epoch to each attachment of a document
+// that was written after end. With its old vector, a lost version of the document would seem to
+// have seen the attachment and deleted it; see mergeAttachments.
+func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevector.Entry) error {
+	key := foldID(id)
+	var reused []Attachment
+	for a, err := range s.attachments.All(tx, key) {
+		if err != nil {
+			return err
+		}
+		vector, err := changevector.Parse(a.ChangeVector)
+		if err != nil {
+			return err
+		}
+		if vector.Etag(end.Tag, end.DatabaseID) > end.Etag {
+			reused = append(reused, a)
+		}
+	}
+	// Put releases the reference of the row that it replaces, so each new row needs its own.
+	if err := s.retainEach(tx, reused); err != nil {
+		return err
+	}
+	for _, a := range reused {
+		etag, vector, err := s.AllocateEtag(tx)
+		if err != nil {
+			return err
+		}
+		a.Etag, a.ChangeVector = etag, string(vector)
+		if err := s.attachments.Put(tx, key, a); err != nil {
+			return err
+		}
+	}
+	return nil
 }

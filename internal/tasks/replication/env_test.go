@@ -115,6 +115,7 @@ func (g *group) addLink(link replication.Link) {
 // the previous session.
 func (e *externalTask) connect(from, to int) *externalTask {
 	e.disconnect()
+	clear(e.errs[:])
 	var ctx context.Context
 	ctx, e.stop = context.WithCancel(e.from.t.Context())
 	clientEnd, serverEnd := net.Pipe()
@@ -124,6 +125,9 @@ func (e *externalTask) connect(from, to int) *externalTask {
 	e.running.Go(func() { e.errs[1] = server.Exchange(ctx, serverEnd, serverSession) })
 	return e
 }
+
+// isConnected reports whether the session is still running. The caller must have let it settle.
+func (e *externalTask) isConnected() bool { return e.errs[0] == nil }
 
 func (e *externalTask) disconnect() {
 	if e.stop != nil {

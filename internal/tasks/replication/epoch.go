@@ -47,6 +47,7 @@ type epochGuard struct {
 	lostEtag   int64        // the highest etag that a peer has and the files lack; 0 if there is none
 	fork       *forkCommand // planned and not yet committed
 	isForking  bool
+	forked     chan struct{} // closed and replaced when a fork has committed
 	// sentExternally is the highest position sent to any database outside the group since the
 	// database was opened.
 	sentExternally int64
@@ -65,6 +66,7 @@ func newEpochGuard(s *Set) *epochGuard {
 		confirmed:    map[string]bool{},
 		attempted:    map[string]bool{},
 		changed:      make(chan struct{}),
+		forked:       make(chan struct{}),
 		sent:         map[string]int64{},
 		acknowledged: map[string]int64{},
 	}

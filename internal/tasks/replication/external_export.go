@@ -16,6 +16,7 @@ type exporter struct {
 	lastAck         externalAck          // the latest acknowledgement
 	requestsSent    int                  // number of batches and offers sent
 	sentUpTo        int64                // etag at which the last batch ended
+	furthest        int64                // the result of readFurthest when the session began
 	allowedContents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
 }
 
@@ -27,11 +28,8 @@ func (e *exporter) run(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	// A hub does not let a sink, which it may not trust, make it rewrite its documents.
-	if !e.set.external.isHub(e.session.Link) {
-		if err := e.set.epochs.verifyDestination(ctx, e.lastAck.Furthest); err != nil {
-			return err
-		}
+	if err := e.set.epochs.verifyExternal(ctx, e.lastAck.Furthest); err != nil {
+		return err
 	}
 	if err := e.start(); err != nil {
 		return err
@@ -56,6 +54,14 @@ func (e *exporter) start() error {
 	last, err := readLastEtag(db)
 	if err != nil {
 		return err
+	}
+	if e.furthest, err = e.readFurthest(); err != nil {
+		return err
+	}
+	// The reader may skip changes without sending a batch, because the destination seems to have
+	// them. The mark of the hello lets a later session notice that the destination has lost them.
+	if e.remoteHello.Mark != nil {
+		e.recordMark(*e.remoteHello.Mark)
 	}
 	// Ignore an invalid first acknowledgement. A position beyond the local last etag means that
 	// older files were restored here.
@@ -93,6 +99,7 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	if err != nil || b.Items == 0 {
 		return r.pause, err
 	}
+	b.Furthest = e.furthest
 	text := appendBatch(nil, &b)
 	e.set.epochs.recordSentExternally(b.To.Own)
 	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.at, append(e.allowedContents, r.contents)

@@ -23,9 +23,7 @@ import (
 type importer struct {
 	*exchange
 	source string // key under which this replica stores its position in the sender's feed
-	// furthestKey is like source, for the highest position that any task of the sender has reached.
-	furthestKey string
-	ack         externalAck
+	ack    externalAck
 	// unreplicated holds the stored positions that no second replica has yet. It keeps at most two:
 	// the newest, and the oldest, so that the safe position advances even while batches keep
 	// arriving.
@@ -45,24 +43,23 @@ func newImporter(x *exchange) *importer {
 	names := append([]string{x.set.opts.DB.GroupID(), x.peer.Key, x.remoteHello.Replica}, x.inFlow.Paths.List()...)
 	return &importer{
 		exchange: x, source: externalPrefix + digest(names...), transferred: map[blob.Hash]bool{},
-		furthestKey:  externalPrefix + digest(x.remoteHello.GroupID, x.remoteHello.Replica),
 		isRestricted: x.session.Receive.Paths.limited || x.session.Send != nil && x.session.Send.Paths.limited,
 	}
 }
 
 func (im *importer) run(ctx context.Context) error {
 	db := im.set.opts.DB
-	err := db.View(func(tx *storage.ReadTx) error {
+	furthest, err := im.readFurthest()
+	if err != nil {
+		return err
+	}
+	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().ReplicaPosition(tx, im.source)
 		if err != nil {
 			return err
 		}
-		furthest, err := db.Store().ReplicaPosition(tx, im.furthestKey)
-		if err != nil {
-			return err
-		}
 		ids, _, err := db.Store().IDs(tx, "", 1)
-		im.ack = externalAck{Stored: at.Own, Furthest: furthest.Own, IsEmpty: len(ids) == 0}
+		im.ack = externalAck{Stored: at.Own, Furthest: furthest, IsEmpty: len(ids) == 0}
 		return err
 	})
 	for needsAck := true; err == nil; {
@@ -153,9 +150,13 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
+	// Lost writes in the batch would replace newer ones that have reused their etags.
+	if err := im.set.epochs.verifyExternal(ctx, h.Furthest); err != nil {
+		return err
+	}
 	im.recordBatchMark(h.Mark)
 	cmd := &database.ReplicationBatch{Source: im.source, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
-	cmd.FurthestKey = im.furthestKey
+	cmd.FurthestKey = im.furthestKey()
 	cmd.External.DeliveredEtag = im.set.external.deliveredEtag(im.remoteHello.GroupID)
 	if im.isRestricted {
 		cmd.External.Peers = im.set.replicaIDs()

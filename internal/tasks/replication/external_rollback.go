@@ -132,16 +132,34 @@ func (g *epochGuard) recordSentExternally(position int64) {
 	g.sentExternally = max(g.sentExternally, position)
 }
 
-// verifyDestination checks the furthest position that an external destination has reached in this
+// furthestKey returns the key of the highest position in the remote replica's feed that this
+// replica has stored, with any task.
+func (x *exchange) furthestKey() string {
+	return externalPrefix + digest(x.remoteHello.GroupID, x.remoteHello.Replica)
+}
+
+// readFurthest returns the position under furthestKey, or 0 if the remote replica has sent nothing.
+func (x *exchange) readFurthest() (etag int64, err error) {
+	db := x.set.opts.DB
+	err = db.View(func(tx *storage.ReadTx) error {
+		position, err := db.Store().ReplicaPosition(tx, x.furthestKey())
+		etag = position.Own
+		return err
+	})
+	return etag, err
+}
+
+// verifyExternal checks the furthest position that a database outside the group has reached in this
 // replica's feed, with any task.
 //
 // Files that are older than the database's first task show no sign of a destination, so a single
-// replica continues its epoch on them, and reuses etags that the destination has received. When the
-// task is added again, the destination reports a position that this process has not sent. The
-// replica then forks at the etag that its files had when they were opened, and returns errForked.
-func (g *epochGuard) verifyDestination(ctx context.Context, position int64) error {
+// replica continues its epoch on them, and reuses etags that the destination has received. At the
+// next session in either direction, the destination reports a position that this process has not
+// sent. The replica then forks at the etag that its files had when they were opened, and returns
+// errForked. The fork starts an epoch, so a false report can cause at most one fork per open.
+func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 	opts := &g.set.opts
-	if opts.Epochs == nil || g.isNew || len(g.set.linkedReplicas()) > 0 || !opts.Epochs.Allowed() {
+	if position == 0 || opts.Epochs == nil || g.isNew || len(g.set.linkedReplicas()) > 0 || !opts.Epochs.Allowed() {
 		return nil
 	}
 	g.mu.Lock()
@@ -178,11 +196,4 @@ func (e *externalState) needsEpoch(hasReplicas bool) bool {
 	// back. They do so by its high-water mark, so the replica must not reuse the etags of its last
 	// epoch.
 	return !hasReplicas && (e.hasReceived || len(e.peers) > 0)
-}
-
-// isHub reports whether the link with the given name is a hub.
-func (e *externalState) isHub(link string) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.links[link].IsHub
 }

@@ -24,6 +24,9 @@ type exchange struct {
 	peer    *peer
 	// rollbacks is the peer's rollback count at the start of the session.
 	rollbacks int
+	// forked is closed when the local replica forks. The session must then end, because its hello
+	// claims writes that the replica has lost, and the other side would not send them.
+	forked <-chan struct{}
 
 	acks            chan externalAck // to the exporter; capacity acksMax
 	requests        chan message     // batches and offers for the importer; capacity inFlightMax
@@ -58,7 +61,7 @@ type externalAck struct {
 // rejected the other side or its data.
 func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err error) {
 	x := &exchange{
-		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout),
+		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout), forked: s.epochs.nextFork(),
 		acks: make(chan externalAck, acksMax), requests: make(chan message, inFlightMax), chunks: make(chan message),
 	}
 	closeConn := func() { _ = x.conn.Close() } // the session's error gives the cause
@@ -139,7 +142,11 @@ func (x *exchange) run(ctx context.Context) error {
 	if x.inFlow != nil {
 		wg.Go(func() { fail(newImporter(x).run(ctx)) })
 	}
-	<-ctx.Done()
+	select {
+	case <-ctx.Done():
+	case <-x.forked:
+		fail(errForked)
+	}
 	err := context.Cause(ctx)
 	if isLocalRefusal(err) {
 		timer := time.AfterFunc(refusalLinger, func() { _ = x.conn.Close() })

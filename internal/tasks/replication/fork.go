@@ -15,7 +15,7 @@ import (
 // shows a position that the process never sent. The replica then forks: it ends its epoch at the
 // last position that the peer had acknowledged, and reissues what it has written since.
 
-// errForked ends a handshake whose response was made before the replica forked.
+// errForked ends a handshake or an external session that began before the replica forked.
 var errForked = errors.New("this replica was rolled back, and is being repaired")
 
 // forkCommand repairs a replica that has reused etags.
@@ -103,7 +103,16 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return err
 	}
 	g.fork = nil
+	close(g.forked)
+	g.forked = make(chan struct{})
 	g.set.opts.Logger.Error("the replica was rolled back and has reused etags: reissued its recent writes, but counter increments may be lost",
 		"db", g.set.opts.DB.Name(), "after_etag", planned.end.Etag)
 	return errForked
+}
+
+// nextFork returns a channel that is closed when the replica has forked.
+func (g *epochGuard) nextFork() <-chan struct{} {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.forked
 }

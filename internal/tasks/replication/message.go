@@ -72,6 +72,9 @@ type batchHeader struct {
 	// connected.
 	Complete bool   `json:",omitempty"`
 	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
+	// Furthest is the highest position in the receiver's own feed that the sender has stored, from
+	// tasks in the opposite direction. It is sent only between groups.
+	Furthest int64 `json:",omitempty"`
 
 	// Transactions is a change vector of cluster-wide transactions. With this batch, the receiver
 	// has every change that they made in the source.

@@ -3,6 +3,7 @@ package replication_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -588,44 +589,80 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 
 // The restored files and the cluster state show no task, so the source continues its epoch.
 func TestExchange_DeliversWritesOnFilesOlderThanFirstTask(t *testing.T) {
-	for _, newWrites := range []int{2, 30} { // fewer and more than were lost
-		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
-			withEnv(t, func(env *testEnv) {
-				t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
-				from, to := source.replicas[0], destination.replicas[0]
-				from.put(t, "docs/1", `{"v":"first"}`)
-				snapshot := from.snapshot()
-				env.addReplication(source, destination).connect(0, 0)
-				for i := range 10 {
-					from.put(t, fmt.Sprint("lost/", i), `{}`)
-				}
-				from.put(t, "docs/1", `{"v":"lost"}`)
-				settle()
-				env.disconnectAll()
-				source.links = nil
-				source.rollBack(from, snapshot)
-				from.put(t, "docs/1", `{"v":"new"}`)
-				for i := range newWrites {
-					from.put(t, fmt.Sprint("new/", i), `{}`)
-				}
-
-				forward, reverse := env.addReplication(source, destination), env.addReplication(destination, source)
-				for range 2 { // The fork ends the first session.
-					forward.connect(0, 0)
-					settle()
-				}
-				reverse.connect(0, 0)
-				settle()
-				for side, replica := range map[string]*testReplica{"source": from, "destination": to} {
-					if lost, added := replica.countByPrefix(t, "lost"), replica.countByPrefix(t, "new"); lost != 10 || added != newWrites {
-						t.Errorf("the %s has %d lost and %d new documents, want 10 and %d", side, lost, added, newWrites)
-					}
-					if _, body := replica.document(t, "docs/1"); body != `{"v":"new"}` {
-						t.Errorf("docs/1 at the %s is %s, want the new version", side, body)
-					}
-				}
+	// Each function adds the tasks between the restored database and the other one, and returns
+	// them in the order in which they connect.
+	topologies := map[string]func(env *testEnv, restored, other *group) []*externalTask{
+		"sending first": func(env *testEnv, restored, other *group) []*externalTask {
+			return []*externalTask{env.addReplication(restored, other), env.addReplication(other, restored)}
+		},
+		"receiving first": func(env *testEnv, restored, other *group) []*externalTask {
+			return []*externalTask{env.addReplication(other, restored), env.addReplication(restored, other)}
+		},
+		"hub": func(env *testEnv, restored, other *group) []*externalTask {
+			return []*externalTask{env.addSink(other, restored)}
+		},
+		"sink": func(env *testEnv, restored, other *group) []*externalTask {
+			return []*externalTask{env.addSink(restored, other)}
+		},
+	}
+	for name, addTasks := range topologies {
+		for _, newWrites := range []int{2, 30} { // fewer and more than were lost
+			t.Run(fmt.Sprintf("%s, %d new writes", name, newWrites), func(t *testing.T) {
+				withEnv(t, func(env *testEnv) { testFilesOlderThanFirstTask(env, addTasks, newWrites) })
 			})
-		})
+		}
+	}
+}
+
+func testFilesOlderThanFirstTask(env *testEnv, addTasks func(env *testEnv, restored, other *group) []*externalTask, newWrites int) {
+	t, restored, other := env.t, env.addGroup(1), env.addGroup(1)
+	replica := restored.replicas[0]
+	connect := func() {
+		tasks := addTasks(env, restored, other)
+		for _, task := range tasks {
+			task.connect(0, 0)
+			settle()
+		}
+		// Reconnect only the sessions that a fork has ended, as a server does.
+		for _, task := range tasks {
+			if !task.isConnected() {
+				task.connect(0, 0)
+				settle()
+			}
+		}
+	}
+	replica.put(t, "docs/1", `{"v":"first"}`)
+	must(t, replica.attach(t, "docs/1", "first", "first content"))
+	snapshot := replica.snapshot()
+	connect()
+	for i := range 10 {
+		replica.put(t, fmt.Sprint("lost/", i), `{}`)
+	}
+	must(t, replica.attach(t, "docs/1", "lost", "lost content"))
+	replica.put(t, "docs/1", `{"v":"lost"}`)
+	settle()
+	env.disconnectAll()
+	other.replicas[0].put(t, "docs/1", `{"v":"derived from the lost version"}`)
+	settle()
+	restored.links = nil
+	restored.rollBack(replica, snapshot)
+	must(t, replica.attach(t, "docs/1", "new", "new content"))
+	replica.put(t, "docs/1", `{"v":"new"}`)
+	for i := range newWrites {
+		replica.put(t, fmt.Sprint("new/", i), `{}`)
+	}
+
+	connect()
+	for side, r := range map[string]*testReplica{"restored": replica, "other": other.replicas[0]} {
+		if lost, added := r.countByPrefix(t, "lost"), r.countByPrefix(t, "new"); lost != 10 || added != newWrites {
+			t.Errorf("the %s database has %d lost and %d new documents, want 10 and %d", side, lost, added, newWrites)
+		}
+		if _, body := r.document(t, "docs/1"); !strings.Contains(body, `"v":"new"`) {
+			t.Errorf("docs/1 in the %s database is %s, want the new version", side, body)
+		}
+		if got, want := r.attachmentNames(t, "docs/1"), []string{"first", "lost", "new"}; !slices.Equal(got, want) {
+			t.Errorf("docs/1 in the %s database has the attachments %q, want %q", side, got, want)
+		}
 	}
 }
 
