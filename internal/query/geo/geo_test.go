@@ -115,6 +115,12 @@ func TestShape_OnGlobe(t *testing.T) {
 	}
 }
 
+func TestCenter_DoesNotWrapOnPlane(t *testing.T) {
+	if got, want := parse(t, "POINT(500 20)").Center(), (geo.Point{X: 500, Y: 20}); got != want {
+		t.Errorf("Center() = %v, want %v", got, want)
+	}
+}
+
 func TestSpace_Distance(t *testing.T) {
 	wantDistance := func(a, b geo.Point, want float64) {
 		t.Helper()

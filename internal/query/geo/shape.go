@@ -69,7 +69,7 @@ func (s *Shape) Center() Point {
 		box = box.extend(points)
 	}
 	center := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
-	if center.X > 180 {
+	if s.crossesAntimeridian && center.X > 180 {
 		center.X -= 360
 	}
 	return center
