@@ -162,7 +162,7 @@ func (s *resultShape) addObjectFields(tokens []javascript.Token, i int) {
 			k = closingBracket(tokens, k)
 		case t.Is("..."):
 			s.dynamic = true
-		case startsProperty && (t.Kind == javascript.Name || t.Kind == javascript.String) &&
+		case startsProperty && (t.Kind == javascript.Name || t.Kind == javascript.String) && k+1 < len(tokens) &&
 			(tokens[k+1].Is(":") || tokens[k+1].Is(",") || tokens[k+1].Is("}")):
 			name := t.Text
 			if t.Kind == javascript.String {

@@ -95,3 +95,20 @@ func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	// Only running the map could show whether b is a field.
 	wantResult(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }
+
+// The analysis of a definition runs before the engine parses it, so it sees unclosed brackets.
+func TestCompile_RejectsTruncatedDefinitions(t *testing.T) {
+	const mapText = `map('C', x => { return { a: x.a, 'n': [1], ...x.b }; })`
+	const reduceText = `groupBy(x => x.a).aggregate(g => ({ a: g.key, 'n': g.values.reduce((a, v) => a + v.n, 0) }))`
+	engine := newEngine(t)
+	for n := range len(mapText) {
+		if _, err := jsmap.Compile(engine, nil, mapText[:n], jsmap.Options{}); err == nil {
+			t.Errorf("Compile(%q) succeeded, want an error", mapText[:n])
+		}
+	}
+	for n := strings.Index(reduceText, "(g =>") + 1; n < len(reduceText); n++ {
+		if _, err := jsmap.CompileReduce(engine, nil, reduceText[:n], nil, jsmap.Options{}); err == nil {
+			t.Errorf("CompileReduce(%q) succeeded, want an error", reduceText[:n])
+		}
+	}
+}
