@@ -191,11 +191,11 @@ func (w *write) isUnchanged() bool {
 
 // stamp assigns the write its etag, change vector and time.
 func (w *write) stamp() {
+	if w.err == nil && w.state.isNew() {
+		w.err = markDatesTracked(w.tx)
+	}
 	if w.err != nil {
 		return
-	}
-	if w.state.isNew() {
-		w.err = markDatesTracked(w.tx)
 	}
 	w.state.etag++
 	w.documentEtag = w.state.etag
