@@ -1,5 +1,5 @@
 # make          run before every commit: format, linters and the short tests
-# make test     also the medium tests, and tests with the real binary; installs what they need
+# make test     the short and medium tests, and tests with the real binary; installs what they need
 # make demo     start a server with sample data on 127.0.0.1:8080
 # make help     list all targets
 
@@ -36,6 +36,7 @@ MEDIUM := ROOKERY_MEDIUM_TESTS=1
 # The binary that tests start, and the target that builds it.
 BIN ?= $(CURDIR)/bin/rookery
 BUILT ?= build
+USE_CHECKED := BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
 NODE_CLIENTS := test/e2e/node_modules/.package-lock.json
 STUDIO_MODULES := studio/ui/node_modules/.package-lock.json
 
@@ -61,33 +62,22 @@ commit: fmt-check lint ## run before every commit: format, linters and the short
 # try new seeds.
 test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 
+# Each of the two stages pairs work that computes with work that mostly waits.
 .PHONY: test
 test: ## the tests for every change, within ten minutes from empty caches; installs what they need
-	$(MAKE) -j3 --output-sync=line test-stages
+	$(MAKE) -j2 --output-sync=line checked $(NODE_CLIENTS)
+	$(MAKE) -j2 --output-sync=line fast clients KILL_LOOPS=5 $(USE_CHECKED)
 
-# Each stage pairs work that computes with work that mostly waits for downloads, a browser or a disk.
-.PHONY: test-stages
-test-stages:
-	$(MAKE) checked test-setup
-	$(MAKE) test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
-
-.PHONY: test-setup
-test-setup:
-	$(MAKE) studio-check
-	$(MAKE) $(NODE_CLIENTS)
-	tools/browser.sh
+.PHONY: test-more
+test-more: ## what CI runs after "make test": linters, the Studio in a browser, data of earlier releases
 	$(LINT) version
+	$(MAKE) -j2 --output-sync=line lint test-studio-and-data fmt-check
 
-.PHONY: test-go
-test-go:
-	$(MAKE) fmt-check lint
-	$(MAKE) fast
-
-.PHONY: test-program
-test-program:
-	$(MAKE) clients KILL_LOOPS=5
-	$(MAKE) studio-test VIEWS=:main
-	$(MAKE) released-data
+.PHONY: test-studio-and-data
+test-studio-and-data:
+	$(MAKE) studio-check
+	$(MAKE) studio-test VIEWS=:main $(USE_CHECKED)
+	$(MAKE) released-data $(USE_CHECKED)
 
 .PHONY: fast
 fast: ## the short and medium unit tests
@@ -113,6 +103,7 @@ deep-list: ## list the parts of "make deep", and show which have recently change
 release-check: ## check that everything is committed, and run every test
 	test -z "$$(git status --porcelain)" || { echo "commit your changes first"; exit 1; }
 	$(MAKE) test
+	$(MAKE) test-more
 	go run ./test/deep
 
 .PHONY: ci
