@@ -189,7 +189,7 @@ func (h *handler) documentRoutes() []web.Route {
 				{"matches", "string", "patterns for the rest of the id"},
 				{"exclude", "string", "patterns of IDs to exclude"},
 				{"startAfter", "string", "start after this ID"},
-				{"fromEtag", "int", "all that were written from this etag on, in that order"},
+				{"fromEtag", "int", "return the documents written after this etag, in etag order"},
 				{
 					"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
 					"jsonl, lines: a document a line; csv: a table; array: the documents alone",
