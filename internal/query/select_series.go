@@ -16,13 +16,12 @@ import (
 // seriesPlan is the plan of a query over one time series: the body of timeseries(…) or declare
 // timeseries.
 type seriesPlan struct {
-	from     seriesSource
-	name     string
-	span     seriesSpan
-	loadsTag bool // load Tag as …
-	where    seriesPredicate
-	query    timeseries.Query
-	raw      bool // return the raw entries, without aggregation
+	from  seriesSource
+	name  string
+	span  seriesSpan
+	where seriesPredicate
+	query timeseries.Query
+	raw   bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
 	groupBy []step
@@ -54,7 +53,7 @@ type seriesBound struct {
 // planSeries plans t. params holds the parameter names of a declared time series.
 func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	pl.readsRelated = true
-	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0, loadsTag: t.TagAlias != ""}
+	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0}
 	pl.resolveSeriesSource(t.Source, params, s)
 	s.span = seriesSpan{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {

@@ -37,7 +37,6 @@ type treeAggregator struct {
 	parser   jsondoc.Parser
 	values   []jsondoc.Value
 	state    []byte
-	calls    int // number of calls of the function, for measurements
 
 	// The following fields belong to the group that is being finished.
 	tree      *btree.Tree
@@ -210,7 +209,6 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 
 // reduce calls the function on t.values.
 func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
-	t.calls++
 	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.values)
 	clear(t.values)
 	switch {
