@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,9 +89,12 @@ func newCluster(dir string) (*cluster, error) {
 // postgresBinDir returns the binary directory of the newest installed PostgreSQL.
 func postgresBinDir() (string, error) {
 	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(paths) > 0 {
-		// Sort by version number: 9.6 before 15 before 17.
-		slices.SortFunc(paths, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
-		return filepath.Dir(paths[len(paths)-1]), nil
+		version := func(path string) (v float64) {
+			_, _ = fmt.Sscanf(path, "/usr/lib/postgresql/%f/", &v) // any other name counts as version 0
+			return v
+		}
+		newest := slices.MaxFunc(paths, func(a, b string) int { return cmp.Compare(version(a), version(b)) })
+		return filepath.Dir(newest), nil
 	}
 	name, err := exec.LookPath("initdb")
 	if err == nil {

@@ -115,6 +115,7 @@ func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"", "A:1-" + idA, "A:1-" + idA + ", RAFT:22-" + idB, "B:1-" + idA + ",A:1-" + idA, "A:-1", "a:1-x", "A:1-" + idA + ","} {
 		f.Add(seed)
 	}
+	f.Add("A:1-" + strings.Repeat("z", cv.DatabaseIDBytes) + ", AB:1-" + idA) // one tag is a prefix of the other
 	f.Fuzz(func(t *testing.T, text string) {
 		v, err := cv.Parse(text)
 		if err != nil {
@@ -125,7 +126,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		sorted := sort.SliceIsSorted(v, func(i, j int) bool {
-			return v[i].Tag+v[i].DatabaseID < v[j].Tag+v[j].DatabaseID || v[i].Tag < v[j].Tag
+			return v[i].Tag < v[j].Tag || v[i].Tag == v[j].Tag && v[i].DatabaseID < v[j].DatabaseID
 		})
 		if !sorted {
 			t.Fatalf("Parse(%q): not sorted: %v", text, v)

@@ -156,7 +156,7 @@ func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	if got, want := memory.SetGCLimit(memory.Limit{Bytes: 40 << 30}), int64(40<<30)/100*85; got != want || debug.SetMemoryLimit(-1) != want {
 		t.Errorf("SetGCLimit = %d, and the runtime's limit is %d; want %d for both", got, debug.SetMemoryLimit(-1), want)
 	}
-	if got := memory.SetGCLimit(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) == 17<<30 {
+	if got := memory.SetGCLimit(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) != int64(40<<30)/100*85 {
 		t.Errorf("second SetGCLimit = %d, want 0 and the existing limit unchanged", got)
 	}
 }

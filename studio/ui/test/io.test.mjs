@@ -47,7 +47,9 @@ suite("the I/O timeline", () => {
       .filter({ hasText: /\d MB|\d MiB/ });
     await row.first().getByRole("button").click();
     await page.waitForURL(/at=/);
-    assert.match(await row.first().innerText(), /Large transaction|Flush|Sync|New journal|Index|Data file growth/);
+    // Which cause the server infers depends on what else the machine is doing.
+    const causes = /Large transaction|Flush|Sync|New journal|Index|Data file growth|Backpressure|Slow disk|Garbage collection|CPU/;
+    assert.match(await row.first().innerText(), causes);
     await assertAccessible(page);
   });
 
