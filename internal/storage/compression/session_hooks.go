@@ -26,11 +26,11 @@ func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (flo
 		return 1, nil
 	}
 	s.mu.Lock()
-	m := s.monitors[name]
-	s.mu.Unlock()
-	if m != nil && m.current == current {
+	if m := s.monitors[name]; m != nil && m.current == current {
+		defer s.mu.Unlock()
 		return m.expectedRatio, nil
 	}
+	s.mu.Unlock()
 	d, _, err := loadDictionary(tx, current)
 	return d.Ratio, err
 }

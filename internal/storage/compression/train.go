@@ -98,6 +98,9 @@ func (s *Service) takeSamples(name string) reservoir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m := s.monitors[name]
+	if m == nil {
+		return reservoir{} // the service was closed in the meantime
+	}
 	sampled := m.samples
 	sampled.shuffle(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64()))
 	m.collecting, m.samples, m.training = false, reservoir{}, true
