@@ -18,7 +18,7 @@ import (
 //
 // Every node applies such a write independently. The write adds no entry for the node to the change
 // vector, and has the time of the transaction. It is therefore identical on all replicas, and
-// causes no conflict when they replicate it.
+// causes no conflict when they replicate it. For the exception, see Store.stampsClusterTx.
 type ClusterTx struct {
 	Index int64     // the transaction's index in the Raft log
 	ID    string    // the database ID of cluster-wide transactions in change vectors: 22 characters of base64
@@ -62,6 +62,14 @@ func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, e
 	return append(dst, v.String()...), nil
 }
 
+// stampsClusterTx reports whether cluster-wide writes also get this replica's entry in their change
+// vectors. The only replica of a database with external replication adds it: if its Raft log is
+// rolled back with its files, indexes are reused, and only the epoch in that entry shows other
+// databases that a write is new (docs/adr/0106).
+func (s *Store) stampsClusterTx() bool {
+	return s.external.Load() && !s.grouped.Load()
+}
+
 // HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That
 // happens when another replica applied the transaction first and replicated the result, possibly
 // through another group.
@@ -74,7 +82,12 @@ func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx
 		return false, w.finish()
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
-	return err == nil && max(previous.Etag(ClusterTxTag, clusterTx.ID), previous.Etag(changevector.ForeignRaftTag, clusterTx.ID)) >= clusterTx.Index, errors.Join(err, w.finish())
+	applied := previous.Etag(ClusterTxTag, clusterTx.ID)
+	// Without other replicas, a later index from another group belongs to a rolled-back Raft log.
+	if !s.stampsClusterTx() {
+		applied = max(applied, previous.Etag(changevector.ForeignRaftTag, clusterTx.ID))
+	}
+	return err == nil && applied >= clusterTx.Index, errors.Join(err, w.finish())
 }
 
 // DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.

@@ -149,7 +149,7 @@ func (w *write) stampOrigin() {
 // clusterTxOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
 // of its own previous version into the write, but only the transaction is the user's.
 func (w *write) clusterTxOrigin() Origin {
-	if len(ordinaryWrites(string(w.oldVector))) == 0 {
+	if w.store.stampsClusterTx() || len(ordinaryWrites(string(w.oldVector))) == 0 {
 		return Origin{}
 	}
 	vector := changevector.Vector{}.With(ClusterTxTag, w.clusterTx.Index, w.clusterTx.ID)

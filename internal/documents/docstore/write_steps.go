@@ -219,7 +219,13 @@ func (w *write) stampVector() {
 		}
 		return
 	}
-	w.vector, w.err = appendClusterTxVector(w.vector, w.oldVector, w.clusterTx)
+	previous := w.oldVector
+	if w.store.stampsClusterTx() {
+		if previous, w.err = w.store.appendVector(nil, previous, w.state.etag); w.err != nil {
+			return
+		}
+	}
+	w.vector, w.err = appendClusterTxVector(w.vector, previous, w.clusterTx)
 	w.at = w.clusterTx.At
 	w.newFlags |= FromClusterTransaction
 }

@@ -1,6 +1,7 @@
 package replication_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -43,4 +44,46 @@ func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 			t.Errorf("content = %s, want the later version with n = 2", lines)
 		}
 	})
+}
+
+// A single server is rolled back together with its Raft log, so its next transactions have indexes
+// that the other database has already seen.
+func TestExchange_KeepsClusterTxWithReusedIndex(t *testing.T) {
+	for _, reusedIndex := range []int64{8, 12, 20} { // below, at and above the last lost index
+		t.Run(fmt.Sprint("index ", reusedIndex), func(t *testing.T) {
+			withEnv(t, func(env *testEnv) {
+				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+				write := func(index int64, id, value string) {
+					x.applyClusterTx(0, index, database.ClusterTxWrite{ID: id, Data: mustParse(t, `{"v":"`+value+`"}`)})
+					settle()
+				}
+				tasks := []*externalTask{env.addReplication(x, y).connect(0, 0), env.addReplication(y, x).connect(0, 0)}
+				write(7, "docs/1", "first")
+				snapshot := x.replicas[0].snapshot()
+				write(11, "docs/2", "only in the lost history")
+				write(12, "docs/1", "lost")
+				env.disconnectAll()
+				x.rollBack(x.replicas[0], snapshot)
+				write(reusedIndex, "docs/1", "new")
+				for _, task := range tasks {
+					task.connect(0, 0)
+				}
+				settle()
+
+				// One version of docs/1 wins, and the other is a revision.
+				content := strings.Join(env.wantSame("", true, x, y), "\n")
+				for _, want := range []string{`"new"`, `"lost"`, "only in the lost history"} {
+					if !strings.Contains(content, want) {
+						t.Errorf("%s is missing in\n%s", want, content)
+					}
+				}
+				write(reusedIndex+1, "docs/1", "next")
+				for side, g := range map[string]*group{"source": x, "destination": y} {
+					if _, body := g.replicas[0].document(t, "docs/1"); body != `{"v":"next"}` {
+						t.Errorf("after the next transaction, docs/1 at the %s is %s, want its version", side, body)
+					}
+				}
+			})
+		})
+	}
 }
