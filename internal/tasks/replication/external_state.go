@@ -179,7 +179,7 @@ func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []
 		if len(p.Streams) > 0 && !began.After(p.Streams[0].Began) {
 			began = p.Streams[0].Began.Add(time.Microsecond)
 		}
-		p.merge(&destination{Streams: []stream{{Paths: list, Began: began}}})
+		p.merge(&destination{Rollbacks: p.Rollbacks, Streams: []stream{{Paths: list, Began: began}}})
 		p.stored = 0
 	}
 	localID := e.set.opts.DB.ID()

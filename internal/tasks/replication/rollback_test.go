@@ -565,6 +565,30 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 	}
 }
 
+func TestExchange_SendsNewlyAllowedPathsAfterRollback(t *testing.T) {
+	withEnv(t, func(env *testEnv) {
+		t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
+		from, to := source.replicas[0], destination.replicas[0]
+		task := env.addReplication(source, destination)
+		task.clientSession.Send = newFlow(t, "docs/*")
+		snapshot := to.snapshot()
+		from.put(t, "orders/1", `{}`)
+		from.put(t, "docs/1", `{}`)
+		task.connect(0, 0)
+		settle()
+		task.disconnect()
+		destination.rollBack(to, snapshot)
+		task.connect(0, 0)
+		settle()
+		destination.wantIDs("docs/1")
+
+		task.clientSession.Send = newFlow(t, "docs/*", "orders/*")
+		task.connect(0, 0)
+		settle()
+		destination.wantIDs("docs/1", "orders/1")
+	})
+}
+
 func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
