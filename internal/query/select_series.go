@@ -19,7 +19,6 @@ type seriesPlan struct {
 	from      seriesSource
 	name      string
 	timeRange seriesRange
-	loadsTag  bool // the query has a "load Tag as alias" clause
 	where     seriesPredicate
 	query     timeseries.Query
 	raw       bool // return the raw entries, without aggregation
@@ -54,7 +53,7 @@ type seriesBound struct {
 // planSeries plans t. params holds the parameter names of a declared time series.
 func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	pl.readsRelated = true
-	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0, loadsTag: t.TagAlias != ""}
+	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0}
 	pl.resolveSeriesSource(t.Source, params, s)
 	s.timeRange = seriesRange{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {

@@ -191,11 +191,11 @@ func (w *write) isUnchanged() bool {
 
 // stamp assigns the write its etag, change vector and time.
 func (w *write) stamp() {
+	if w.err == nil && w.state.isNew() {
+		w.err = markDatesTracked(w.tx)
+	}
 	if w.err != nil {
 		return
-	}
-	if w.state.isNew() {
-		w.err = markDatesTracked(w.tx)
 	}
 	w.state.etag++
 	w.documentEtag = w.state.etag
@@ -219,7 +219,13 @@ func (w *write) stampVector() {
 		}
 		return
 	}
-	w.vector, w.err = appendClusterTxVector(w.vector, w.oldVector, w.clusterTx)
+	previous := w.oldVector
+	if w.store.stampsClusterTx() {
+		if previous, w.err = w.store.appendVector(nil, previous, w.state.etag); w.err != nil {
+			return
+		}
+	}
+	w.vector, w.err = appendClusterTxVector(w.vector, previous, w.clusterTx)
 	w.at = w.clusterTx.At
 	w.newFlags |= FromClusterTransaction
 }

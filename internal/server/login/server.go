@@ -101,7 +101,7 @@ type Request struct {
 	// clientKey is the client's ephemeral public key, to which the response is encrypted.
 	clientKey hpke.PublicKey
 	// signed holds the bytes that signature must cover: requestLabel, the server's public key,
-	// KeyID, clientKey and the origin.
+	// Key, clientKey and the origin.
 	signed, signature []byte
 }
 
@@ -133,7 +133,7 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 	}, nil
 }
 
-// Accept verifies the request with publicKey, the result of Key.Public for the API key that r.KeyID
+// Accept verifies the request with publicKey, the result of Key.Public for the API key that r.Key
 // identifies. It reports whether the request was signed with that API key for this server, and is
 // not a replay. It records each correctly signed request, so it accepts a request only once.
 func (r *Request) Accept(publicKey ed25519.PublicKey) bool {

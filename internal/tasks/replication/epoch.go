@@ -53,6 +53,7 @@ type epochGuard struct {
 	fork       *forkCommand // planned and not yet committed
 	// runFork is committing the fork
 	isForking bool
+	forked    chan struct{} // closed and replaced when a fork has committed
 	// sentExternally is the highest position sent to any database outside the group since the
 	// database was opened.
 	sentExternally int64
@@ -73,6 +74,7 @@ func newEpochGuard(s *Set) *epochGuard {
 		confirmed:    map[string]bool{},
 		attempted:    map[string]bool{},
 		changed:      make(chan struct{}),
+		forked:       make(chan struct{}),
 		sent:         map[string]int64{},
 		acknowledged: map[string]int64{},
 	}

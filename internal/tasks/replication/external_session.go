@@ -25,6 +25,9 @@ type exchange struct {
 	// rollbacks is peer.Rollbacks at the start of the session. If that count grows later, the
 	// progress of this session is obsolete and is not recorded.
 	rollbacks int
+	// forked is closed when the local replica forks. The session must then end, because its hello
+	// claims writes that the replica has lost, and the other side would not send them.
+	forked <-chan struct{}
 
 	acks            chan externalAck // to the exporter; capacity acksMax
 	requests        chan message     // batches and offers for the importer; capacity inFlightMax
@@ -45,7 +48,7 @@ type externalAck struct {
 	Safe     int64 // like Stored, but also on a second replica if there is one
 	IsEmpty  bool  `json:",omitempty"` // in the first message only: the receiver has no documents
 	// Furthest is set only in the first message. It is the highest Stored that the receiver has
-	// reached for the sending replica, through any task; see epochGuard.verifyDestination.
+	// reached for the sending replica, through any task; see epochGuard.verifyExternal.
 	Furthest int64    `json:",omitempty"`
 	Wants    []string `json:",omitempty"` // hashes of the contents that the receiver requests
 	// in response to an offer, one byte per document: 1 if the receiver has it
@@ -63,7 +66,7 @@ type externalAck struct {
 // rejected the other side or its data.
 func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err error) {
 	x := &exchange{
-		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout),
+		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout), forked: s.epochs.nextFork(),
 		acks: make(chan externalAck, acksMax), requests: make(chan message, inFlightMax), chunks: make(chan message),
 	}
 	closeConn := func() { _ = x.conn.Close() } // the session's error gives the cause
@@ -146,7 +149,11 @@ func (x *exchange) run(ctx context.Context) error {
 	if x.inFlow != nil {
 		wg.Go(func() { fail(newImporter(x).run(ctx)) })
 	}
-	<-ctx.Done()
+	select {
+	case <-ctx.Done():
+	case <-x.forked:
+		fail(errForked)
+	}
 	err := context.Cause(ctx)
 	if isLocalRefusal(err) {
 		timer := time.AfterFunc(refusalLinger, func() { _ = x.conn.Close() })

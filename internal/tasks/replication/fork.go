@@ -114,7 +114,16 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return err
 	}
 	g.fork = nil
+	close(g.forked)
+	g.forked = make(chan struct{})
 	g.set.opts.Logger.Error("the replica was rolled back and has reused etags: reissued its recent writes, but counter increments may be lost",
 		"db", g.set.opts.DB.Name(), "after_etag", planned.end.Etag)
 	return errForked
+}
+
+// nextFork returns a channel that is closed when the replica has forked.
+func (g *epochGuard) nextFork() <-chan struct{} {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.forked
 }
