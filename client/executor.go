@@ -194,7 +194,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*response, error)
 		return nil, err
 	}
 	if resp.Header.Get(diskHeader) == "" {
-		s.probes.recordResponse(n.url)
+		s.probes.RecordResponse(n.url)
 	}
 	s.refreshTopologyIfAsked(resp.Header)
 	result, err := s.readResponse(c, n, address, resp)

@@ -103,57 +103,9 @@ func (s *Store) watchSilence(n node, gracePeriod time.Duration, cancel context.C
 	})
 }
 
-// probeState holds the time of the last response and the last probe of each node, by URL.
-type probeState struct {
-	mu           sync.Mutex // guards the fields below
-	lastResponse map[string]time.Time
-	lastProbe    map[string]*probeResult
-}
-
-// probeResult is the outcome of a probe.
-type probeResult struct {
-	done       chan struct{} // closed when the fields below are set
-	silent     bool
-	finishedAt time.Time
-}
-
-// recordResponse records that a node has responded to any request.
-func (p *probeState) recordResponse(url string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.lastResponse[url] = time.Now()
-}
-
-func (p *probeState) respondedSince(url string, t time.Time) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.lastResponse[url].After(t)
-}
-
-// isSilent reports whether n is silent. It probes n unless n has just responded. Concurrent callers
-// share a running probe. A result of "silent" is also reused for a short time, so that requests
-// sent just before the probe ended do not have to wait for another one.
+// isSilent reports whether n is silent. It probes n, unless a recent response or probe shows that.
 func (s *Store) isSilent(ctx context.Context, n node) bool {
-	p, reuseCutoff := &s.probes, time.Now().Add(-s.config.FailoverTimeout/2)
-	if p.respondedSince(n.url, time.Now().Add(-s.config.FailoverTimeout/8)) {
-		return false
-	}
-	p.mu.Lock()
-	result := p.lastProbe[n.url]
-	if result != nil && (result.finishedAt.IsZero() || result.silent && result.finishedAt.After(reuseCutoff) && result.finishedAt.After(p.lastResponse[n.url])) {
-		p.mu.Unlock()
-		<-result.done
-		return result.silent
-	}
-	result = &probeResult{done: make(chan struct{})}
-	p.lastProbe[n.url] = result
-	p.mu.Unlock()
-	defer close(result.done)
-	silent := s.probe(ctx, n)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	result.silent, result.finishedAt = silent, time.Now()
-	return silent
+	return s.probes.IsSilent(n.url, s.config.FailoverTimeout, func() bool { return s.probe(ctx, n) })
 }
 
 // probe sends a liveness probe to all nodes. It reports whether suspect is silent: another node
@@ -183,7 +135,7 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 	}
 	select {
 	case latency := <-peerLatency:
-		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*latency)-latency) == nil && !s.probes.respondedSince(suspect.url, start)
+		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*latency)-latency) == nil && !s.probes.RespondedSince(suspect.url, start)
 	case <-ctx.Done():
 		return false
 	}

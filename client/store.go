@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/client/internal/background"
 	"github.com/rookerydb/rookery/client/internal/httpcache"
+	"github.com/rookerydb/rookery/client/internal/liveness"
 )
 
 // A Store is a client for one database of a cluster. It is safe for concurrent use by multiple
@@ -22,7 +23,7 @@ type Store struct {
 	keyTransport *KeyTransport // nil if Config.Key is empty
 
 	writers writerPool
-	probes  probeState
+	probes  *liveness.Tracker
 	speed   speedTest
 
 	raftIndex  atomic.Int64  // highest Raft index that the store has seen
@@ -53,7 +54,7 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 		config: c, keyTransport: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
 		goroutines: background.NewGroup(), hilo: map[string]*hilo{},
 	}
-	s.probes.lastResponse, s.probes.lastProbe = map[string]time.Time{}, map[string]*probeResult{}
+	s.probes = liveness.NewTracker()
 	if c.Database == "" {
 		return s, nil
 	}

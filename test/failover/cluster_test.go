@@ -43,13 +43,13 @@ const (
 type testCluster struct {
 	t        *testing.T
 	network  clustertest.Network
-	handlers map[string]http.Handler
 	nodes    map[string]*testNode
 	store    *client.Store
 	settings []string // in addition to the settings of all tests
 
-	mu     sync.Mutex // guards faults
-	faults map[string]fault
+	mu       sync.Mutex // guards the fields below
+	handlers map[string]http.Handler
+	faults   map[string]fault
 }
 
 // testNode is a server with its disk, which outlives restarts.
@@ -109,8 +109,18 @@ func (c *testCluster) start(host string) *server.Server {
 	go func() { _ = s.Cluster().Serve(port) }() // returns when the port is closed
 	n.Server, n.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
 	c.t.Cleanup(n.stop)
-	c.handlers[host] = api.New(api.Options{Server: s, Now: time.Now, Logger: log})
+	handler := api.New(api.Options{Server: s, Now: time.Now, Logger: log})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.handlers[host] = handler
 	return s
+}
+
+// handler returns the HTTP handler of a node's latest start.
+func (c *testCluster) handler(host string) http.Handler {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.handlers[host]
 }
 
 func (c *testCluster) setFault(host string, f fault) {
@@ -149,7 +159,7 @@ func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
-		c.handlers[host].ServeHTTP(w, req)
+		c.handler(host).ServeHTTP(w, req)
 	}()
 	select {
 	case <-served:
@@ -169,7 +179,7 @@ func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 func (c *testCluster) mustDo(host, method, path, body string) string {
 	c.t.Helper()
 	w := httptest.NewRecorder()
-	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+	c.handler(host).ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
 	if w.Code >= 300 {
 		c.t.Fatalf("%s %s on %s: status %d, want success: %s", method, path, host, w.Code, w.Body)
 	}

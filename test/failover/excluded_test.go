@@ -69,7 +69,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 		read := httptest.NewRequestWithContext(t.Context(), "GET", "http://a/databases/shop/docs?id=early", nil)
 		read.Header.Set("Raven-Client-Version", "7.2")
 		w := httptest.NewRecorder()
-		if c.handlers["a"].ServeHTTP(w, read); w.Code != http.StatusServiceUnavailable {
+		if c.handler("a").ServeHTTP(w, read); w.Code != http.StatusServiceUnavailable {
 			t.Errorf("a client's read has status %d, want 503", w.Code)
 		}
 		saveAccount(t, c) // the client prefers node A, and fails over

@@ -24,7 +24,7 @@ func (c *testCluster) wantResponse(host, request, body string, status int, text 
 	c.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	w := httptest.NewRecorder()
-	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+	c.handler(host).ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
 	if w.Code != status || !strings.Contains(w.Body.String(), text) {
 		c.t.Errorf("%s on %s: %d %s, want %d with %q", request, host, w.Code, w.Body, status, text)
 	}

@@ -321,7 +321,7 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 		c.awaitGroup("C ~B")
 		<-time.After(time.Second) // wait until C has applied the change too
 		w := httptest.NewRecorder()
-		c.handlers["c"].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), "POST",
+		c.handler("c").ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), "POST",
 			"http://c/databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:00:01",
 			strings.NewReader(`{"Commands":[{"Type":"PUT","Id":"a","Document":{}}]}`)))
 		if !strings.Contains(w.Body.String(), "0 confirmed it") {

@@ -64,7 +64,7 @@ func (c *faultyConn) Close() error {
 func (c *testCluster) connectByPipes() (*pipeCluster, *client.Store) {
 	pc := &pipeCluster{testCluster: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
 	for _, host := range hosts {
-		pipe, web := node.NewPipe(), &http.Server{Handler: c.handlers[host]}
+		pipe, web := node.NewPipe(), &http.Server{Handler: c.handler(host)}
 		pc.pipes[host] = pipe
 		go func() { _ = web.Serve(pipe) }()
 		c.t.Cleanup(func() { pc.closeConns(host); web.Close() })

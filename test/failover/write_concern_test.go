@@ -29,7 +29,7 @@ func (c *testCluster) send(host, request, body string, header ...string) (status
 		r.Header.Set(pair[0], pair[1])
 	}
 	w := httptest.NewRecorder()
-	c.handlers[host].ServeHTTP(w, r)
+	c.handler(host).ServeHTTP(w, r)
 	var started struct{ OperationID int64 }
 	if json.Unmarshal(w.Body.Bytes(), &started) != nil || started.OperationID == 0 {
 		return w.Code, w.Body.String()

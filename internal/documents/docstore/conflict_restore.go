@@ -32,7 +32,7 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 		return false, w.finish()
 	}
 	for n := 1; ; n++ {
-		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, s.syntheticID(n))
+		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, syntheticID(s.databaseID, n))
 		rel := w.compareVersions(vector)
 		if w.err != nil || rel.addsConflict && rel.replacedEtags == nil {
 			v.ChangeVector = vector.String()
@@ -44,8 +44,8 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 // syntheticID returns the nth database ID for versions whose writer is unknown. Each version of a
 // document needs its own ID, so that no version appears to descend from another. All documents
 // share the same sequence of IDs, so that change vectors do not grow with each import.
-func (s *Store) syntheticID(n int) string {
-	sum := sha256.Sum256([]byte(s.databaseID + "/" + strconv.Itoa(n)))
+func syntheticID(replicaID string, n int) string {
+	sum := sha256.Sum256([]byte(replicaID + "/" + strconv.Itoa(n)))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])
 }
 

@@ -12,8 +12,8 @@ import (
 
 // The first byte of stored secrets is one of these constants, and identifies the key that has
 // sealed them. The secrets of backup tasks, ongoing tasks and connection strings are all sealed in
-// the same way. That is why this file uses SealBackup, and passes the label "backup task" to the
-// cipher, for all of them. See ADR 0088.
+// the same way. That is why this file passes the label "backup task" to the cipher for all of
+// them. See ADR 0088.
 const (
 	sealedWithClusterKey  = 'c' // in a secured cluster
 	sealedWithDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
