@@ -205,8 +205,14 @@ func (g *Guards) setExpectedGuards(
 // cluster's log, so that the document's guard does not reflect that transaction. This happens if
 // the documents come from another database, or if replication delivered a transaction that a
 // recovery of the cluster then lost.
+//
+// It also happens if external replication has returned a transaction that the log lost in a
+// rollback. Such an index can be ahead of the log, so only a missing guard counts as outdated then.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	guardIndex, writtenIndex := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
+	if guardIndex == 0 && g.returnedIndex(v) > writtenIndex {
+		return true
+	}
 	if writtenIndex == 0 {
 		return guardIndex == 0 && g.isInherited(v)
 	}
@@ -216,6 +222,12 @@ func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 // clusterTxIndex returns the index of this database's last transaction in v, or 0 if there is none.
 func (g *Guards) clusterTxIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
+}
+
+// returnedIndex returns the index of this database's last transaction that has reached v through a
+// database outside the group, or 0 if there is none.
+func (g *Guards) returnedIndex(v changevector.Vector) uint64 {
+	return uint64(v.Etag(changevector.ForeignRaftTag, g.clusterTxID))
 }
 
 // isInherited reports whether v has an entry for a cluster-wide transaction of another database,
@@ -248,6 +260,12 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		// the tombstone or, for a document restored from a backup, in the absence of the document.
 		deleted := g.clusterTxIndex(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
 		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(loaded)) {
+			return 0, stale
+		}
+		// A delete that the log has lost in a rollback has left the guard in place. The caller has
+		// missed that delete if it has loaded a document, rather than only the guard.
+		loadedDocument := len(g.withoutClusterTx(loaded)) > 0
+		if loadedDocument && g.returnedIndex(stored.vector) > max(index, g.returnedIndex(loaded)) {
 			return 0, stale
 		}
 		return index, nil
