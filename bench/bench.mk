@@ -1,5 +1,16 @@
 # Benchmarks. The Makefile includes this file; docs/benchmarks.md describes the method.
+#
+# The "peers" are the other storage engines and servers that Rookery is compared with, such as
+# bbolt, Pebble and PostgreSQL. A "bare server" is a net/http server without a database, and
+# "followers" are two more nodes that replicate the database under test.
 
+# These variables can be set on the command line:
+#
+#   PKG, BENCH   the packages and the name pattern of the Go benchmarks that "make bench" runs
+#   BASE         the commit that "make bench" and "make bench-regress" compare with
+#   ROUNDS       the number of runs in the comparisons with peers, and in "make bench-studio"
+#   SHORT        -short for a quick run whose figures mean little
+#   BENCHFLAGS   more flags for the benchmark program, such as '-only put/32,get/32'
 PKG ?= ./...
 BASE ?= main
 BENCH ?= .

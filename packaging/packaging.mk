@@ -2,12 +2,18 @@
 
 IMAGE ?= rookery:latest
 MAINTAINER ?= Rookery maintainers <maintainers@rookery.invalid>
+# SOURCE_DATE_EPOCH is the modification time of all packaged files, in Unix seconds. It defaults to
+# the commit time, which is the first field of COMMIT in a Git checkout and of archive.txt in a
+# source archive, and to 0 if neither has it.
 SOURCE_DATE_EPOCH ?= $(or $(shell { echo '$(COMMIT)'; cat internal/base/release/archive.txt; } | grep -oE -m1 '^[0-9]+'),0)
 # Packages are for Linux and tar files for the host, unless GOOS is set. The programs that write the
 # packages and the man pages are always built for the host.
 FOR_HOST := env -u GOOS -u GOARCH
 PACKED_OS = $(or $(GOOS),linux)
 tar: PACKED_OS = $(or $(GOOS),$(shell go env GOOS))
+# PACKED is the directory of the rookery binary that goes into the package. HOST is the directory of
+# the same program built for this machine, which generates the man pages and shell completions. PACK
+# runs the program in packaging/ that writes the packages.
 PACKED = bin/$(PACKED_OS)-$(or $(GOARCH),$(shell go env GOARCH))
 HOST = bin/$(shell go env GOHOSTOS)-$(shell go env GOHOSTARCH)
 PACK = $(FOR_HOST) go run -C packaging . -out '$(CURDIR)/bin/packages'

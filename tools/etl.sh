@@ -16,7 +16,8 @@ apt_install() {
 	fi
 }
 
-# link PACKAGE PROGRAM... links the programs. If one is missing, it names the package and exits.
+# link PACKAGE PROGRAM... links the programs into bin/etl. If a program is missing, it tells the
+# user to install PACKAGE, and exits.
 link() {
 	local package=$1 name found
 	shift
@@ -29,12 +30,13 @@ link() {
 	done
 }
 
-# Debian installs PostgreSQL's programs outside PATH.
+# find_postgres extends PATH, because Debian installs PostgreSQL's programs outside it, and reports
+# whether they are then found.
 find_postgres() {
 	for folder in /usr/lib/postgresql/*/bin; do PATH=$PATH:$folder; done
 	command -v initdb >/dev/null
 }
-find_postgres || { apt_install postgresql && find_postgres; } || true
+find_postgres || { apt_install postgresql && find_postgres; } || true # link reports a failure
 link postgresql initdb postgres
 
 command -v mariadbd >/dev/null || apt_install mariadb-server
@@ -51,10 +53,12 @@ if [ ! -x "$dir/conda/bin/duckdb" ]; then
 fi
 ln -sf "$dir/conda/bin/duckdb" "$dir/duckdb"
 
-# Debian's rabbitmq-server on PATH is a wrapper for the system's node, so prefer the real program.
-# The Kafka broker runs inside the tests.
+# Debian's rabbitmq-server on PATH is a wrapper that starts the system-wide RabbitMQ instance, so
+# prefer the real program. RabbitMQ also needs epmd, Erlang's port mapper.
 PATH=/usr/lib/rabbitmq/bin:$PATH
 command -v rabbitmq-server >/dev/null || apt_install rabbitmq-server
 link rabbitmq-server rabbitmq-server epmd
+# Kafka needs no server, because its broker runs inside the tests. They use kcat as an independent
+# Kafka client.
 command -v kcat >/dev/null || apt_install kcat
 link kcat kcat

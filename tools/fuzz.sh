@@ -9,8 +9,9 @@ time=${FUZZTIME:-10s}
 out=$(mktemp)
 trap 'rm -f "$out"' EXIT
 
-# fuzz runs one target. If the time runs out during an input, go test may fail with "context
-# deadline exceeded" although it found nothing. That failure is ignored.
+# fuzz PACKAGE TARGET runs one fuzz target, and exits the script if the target fails. If the time
+# runs out during an input, go test may fail with "context deadline exceeded" although it found
+# nothing. That failure is ignored.
 fuzz() {
 	if go test -tags invariants -run '^$' -fuzz "^$2\$" -fuzztime "$time" -fuzzminimizetime 5s "./$1" 2>&1 | tee "$out"; then
 		return

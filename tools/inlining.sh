@@ -5,6 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 list_functions() { grep -v '^#' tools/inlined.txt; }
+# With -m=2, the compiler prints for each function whether it can be inlined, and at which cost. The
+# compiler's budget is a cost of 80.
 report=$(go build -gcflags='-m=2 -dwarf=false' $(list_functions | awk '{print "./" $1}' | sort -u) 2>&1 | grep -E ': (can|cannot) inline ' | cut -c1-300)
 failed=0
 while read -r package function; do

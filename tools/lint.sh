@@ -5,8 +5,8 @@ set -euo pipefail
 
 module=$(dirname "$0")/lint/go.mod
 version=$(sed -n 's|.*golangci-lint/v2 v\([0-9.]*\).*|\1|p' "$module")
-home=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
-binary=$home/bin/golangci-lint
+prefix=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
+binary=$prefix/bin/golangci-lint
 
 # The linters use much memory. Collecting garbage half as often, and keeping freed pages, saves a
 # tenth of their time.
@@ -17,10 +17,13 @@ GOLANGCI_LINT_CACHE=$(cd "$(dirname "$0")/.." && pwd)/bin/lint-cache
 export GOLANGCI_LINT_CACHE
 
 if [ ! -x "$binary" ] && command -v micromamba >/dev/null; then
-	micromamba create --quiet --yes --prefix "$home" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
+	micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
 		echo "conda-forge has no golangci-lint $version for this machine: compiling it" >&2
 fi
-# golangci-lint cannot read the standard library of a newer Go than the one that built it.
+# golangci-lint cannot read the standard library of a newer Go than the one that built it. The
+# script therefore uses conda-forge's build only if that was built with the installed Go release,
+# and otherwise compiles the linter. go_version extracts the release, such as go1.26, from its
+# input.
 go_version() { grep -o 'go1\.[0-9]*' | tail -n 1; }
 if [ -x "$binary" ] && [ "$("$binary" version | go_version)" = "$(go env GOVERSION | go_version)" ]; then
 	exec "$binary" "$@"

@@ -1,16 +1,22 @@
 #!/usr/bin/env bash
-# Mutation testing: enables each fault of internal/base/mutation, runs the tests that should detect
-# it, and prints the test that did. Fails if a fault is not detected, or if the tests fail without a
-# fault. FAULTS selects faults; an empty SHORT runs the full tests.
+# Mutation testing: enables each fault (a deliberate bug) of internal/base/mutation, runs the tests
+# that should detect it, and prints the test that did. The script fails if a fault is not detected,
+# or if the tests fail without a fault, which it checks with the pseudo-fault "none".
+#
+# FAULTS is a list of the faults to try; the default is "none" and all faults. The tests run with
+# -short, unless SHORT is set to the empty string.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 SHORT=${SHORT--short}
+# The linker sets this variable to the name of the fault to enable.
 symbol=github.com/rookerydb/rookery/internal/base/mutation.active
+# The names are the string constants in fault.go, plus stale-read (see raft_modfile_flag).
 all_faults="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/base/mutation/fault.go) stale-read"
 missed=0 found=0
 
-# packages prints the packages whose tests should detect a fault, and tags prints their build tags.
+# packages prints the packages whose tests should detect a fault, and tags prints the build tags for
+# those tests. The tag planted compiles the faults in.
 packages() {
 	case $1 in
 	reuse-nonce) echo "./internal/storage/crypt" ;;
@@ -44,8 +50,9 @@ tags() {
 	*) echo "invariants planted" ;;
 	esac
 }
-# The fault stale-read patches the Raft library to serve reads as its version 3.6 did.
-# raft_modfile_flag prints the flag that builds with the patched copy.
+# The fault stale-read is not in Rookery's code: it is a patch that makes the Raft library serve
+# reads as its version 3.6 did. For that fault, raft_modfile_flag creates a patched copy of the
+# library, and prints the flag that builds with the copy. For other faults, it prints nothing.
 raft_modfile_flag() {
 	[[ $1 == stale-read ]] || return 0
 	cp -r "$(go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$patched/raft"
@@ -63,8 +70,9 @@ needs_simulation() {
 	esac
 	return 1
 }
-# anomaly prints the anomaly that "make histories" must report for a fault that clients of real
-# processes observe. It fails for other faults.
+# Some faults are detected by "make histories", which checks what the clients of real server
+# processes observe. For such a fault, anomaly prints the anomaly that must be reported. For other
+# faults, it returns 1.
 anomaly() {
 	case $1 in
 	skip-guard) echo "lost update" ;;
@@ -90,10 +98,14 @@ test_flags() {
 	esac
 }
 
-patched=$(mktemp -d) # outside the project, whose checks read all Go files
-trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # also removes the failures that rapid saved
+# The patched Raft library is kept outside the project, because the project's checks read all Go
+# files in it. The trap also removes the failing inputs that the test library rapid has saved.
+patched=$(mktemp -d)
+trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT
 
 printf '%-22s %-8s %s\n' fault seconds "found by"
+# The verdict is "ok" if the tests did not detect the fault. Otherwise it says what failed. A failed
+# build does not count as a detection.
 for fault in ${FAULTS:-none $all_faults}; do
 	start=$SECONDS
 	# shellcheck disable=SC2046,SC2086 # lists of words

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Installs the servers for "make targets" unless they are on PATH, and links them into bin/targets:
-# MinIO from conda-forge, Azurite from npm, and OpenSSH.
+# Installs the servers for "make targets", the tests of backup targets, unless they are on PATH, and
+# links them into bin/targets: MinIO (for S3) from conda-forge, Azurite (for Azure) from npm, and
+# OpenSSH (for SFTP).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -14,7 +15,7 @@ fi
 if ! command -v azurite-blob >/dev/null; then
 	npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir/npm" azurite@3.37.0
 fi
-# Skip this under systemd, where the package would also start a system-wide server.
+# Do not install OpenSSH under systemd, where the package would also start a system-wide server.
 if ! command -v sshd >/dev/null && [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
 	apt-get update -qq || true # the existing package lists may be sufficient
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends openssh-server >/dev/null

@@ -1,6 +1,14 @@
 # The commands of the long tests. The Makefile includes this file, and parts.go groups the targets
-# into the parts of "make deep".
+# into the parts of "make deep". The Makefile also defines TAGS, MEDIUM, BIN, BUILT and
+# NODE_CLIENTS.
+#
+# A history is a sequence of operations. The targets crash, answers and sim generate random ones for
+# a single process, and the target histories records those of the clients of a real cluster.
+#
+# PLANTED names a deliberate bug of internal/base/mutation. It is compiled into the code under test,
+# to show that the test finds it.
 
+# The sizes of the runs. The description of each target below says what its variables count.
 FUZZTIME ?= 10s
 SEEDS ?= 2000
 FIRST ?= 1
@@ -15,13 +23,17 @@ MINUTES ?= 30
 # "systemd-run --user --scope -p MemoryMax=256M".
 SMALL_MIB ?= 256
 SMALL_RUN ?=
+# The packages that "make test32" tests with 32-bit machine words.
 WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database ./test/model ./test/salvage/...
+# The systems for which "make cross" builds, as GOOS/GOARCH.
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
-# The first commit that replicates databases, and one commit for each of cluster versions 2 to 5.
+# The commits from which "make upgrade" upgrades: the first commit that replicates databases, and
+# one commit for each of the cluster versions 2 to 5.
 OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf
 
 LONG_TEST := go test -count=1 -vet=off $(TAGS)
 UNIT_PACKAGES = $$(go list ./... | grep -vE '/test/(e2e|released)')
+# QUIET removes the progress lines from the output of "go test -v".
 QUIET := grep -vE '^=== (RUN|PAUSE|CONT)'
 
 .PHONY: lint-deep
@@ -47,12 +59,17 @@ crash: ## CRASH_IMAGES power cuts, and SAME_ANSWER_RUNS histories under many opt
 	ROOKERY_CRASH_IMAGES=$(CRASH_IMAGES) ROOKERY_SAME_ANSWER_RUNS=$(SAME_ANSWER_RUNS) \
 		$(LONG_TEST) -timeout 30m -run 'Crash|PowerCut|SameAnswer' -v ./internal/storage/... ./internal/database/... ./test/model ./test/salvage | $(QUIET)
 
+# "check PACKAGE TEST DIVISOR" runs a test with QUESTIONS / DIVISOR random histories. A history has
+# many queries, and with these divisors the three tests together run roughly QUESTIONS queries. The
+# first test runs in the background, in parallel with the other two.
 .PHONY: answers
 answers: ## compare the results of QUESTIONS queries with those of a scan; SEED replays one history
-	ask() { $(LONG_TEST) -timeout 30m -run "$$2" -v ./internal/$$1 -rapid.checks=$$(( $(QUESTIONS) / $$3 + 1 )) $(if $(SEED),-rapid.seed=$(SEED)) | $(QUIET); }; \
-	ask query SameAnswer 80 & first=$$!; \
-	ask server/api/queryapi SameAnswer_WholeDatabases 400; ask server/api/queryapi SameAnswer_Shops 200; wait $$first
+	check() { $(LONG_TEST) -timeout 30m -run "$$2" -v ./internal/$$1 -rapid.checks=$$(( $(QUESTIONS) / $$3 + 1 )) $(if $(SEED),-rapid.seed=$(SEED)) | $(QUIET); }; \
+	check query SameAnswer 80 & first=$$!; \
+	check server/api/queryapi SameAnswer_WholeDatabases 400; check server/api/queryapi SameAnswer_Shops 200; wait $$first
 
+# A model test compares the code with a simple model, on histories that the library rapid generates.
+# This target is unrelated to "make simulation".
 .PHONY: sim
 sim: ## model tests with CHECKS histories each; SEED replays one
 	$(LONG_TEST) -timeout 60m $(call packages-with,"pgregory.net/rapid") -rapid.checks=$(CHECKS) $(if $(SEED),-rapid.seed=$(SEED))
@@ -71,6 +88,7 @@ small: ## the storage suite, and a node under load, within SMALL_MIB of memory
 		ROOKERY_SMALL_MIB=$(SMALL_MIB) ROOKERY_SMALL_RUN='$(SMALL_RUN)' go test -count=1 -timeout 10m -v -run $$tests ./test/e2e | $(QUIET); \
 	done
 
+# The test of the small package fault only probes whether this machine can run 32-bit programs.
 .PHONY: test32
 test32: ## the unit tests of the lower layers as 32-bit programs
 	if GOARCH=386 go test ./internal/base/fault >/dev/null 2>&1; then \
@@ -87,6 +105,8 @@ cross: ## build for the other systems
 		GOOS=$${target%/*} GOARCH=$${target#*/} go build ./...; \
 	done
 
+# The Node.js tests record their requests and responses in bin/traffic, and TestTraffic checks those
+# records against the OpenAPI document.
 .PHONY: e2e
 e2e: $(BUILT) $(NODE_CLIENTS) ## the real binary with both official clients
 	rm -rf bin/traffic
@@ -116,6 +136,7 @@ targets: $(BUILT) ## back up to MinIO, Azurite and OpenSSH, with object lock, mi
 	tools/targets.sh
 	ROOKERY_TARGETS=$(CURDIR)/bin/targets ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -parallel 4 ./test/targets
 
+# The build tag kfake adds the Kafka tests, which run their broker inside the test process.
 .PHONY: etl
 etl: $(BUILT) ## ETL to real servers, with repeated batches, refused documents, outages and a killed owner
 	tools/etl.sh
@@ -155,7 +176,9 @@ subscription-kills: $(BUILT) ## kill the owner of a subscription KILLS times; pr
 failover-times: ## measure failover after a stalled disk and after a host disappears
 	$(LONG_TEST) -v -run TestFailoverTimes ./test/chaos -times 5
 
-# Set BRIEF for a run that is shorter than the time that inlining adds to the build.
+# The test binary of the simulation. It is built with an overlay of the Go runtime, which the
+# command repeatable writes, so that a seed always produces the same run. Setting BRIEF turns
+# inlining off, which makes the build faster and the binary slower. That pays off for a short run.
 .PHONY: bin/simulation.test
 bin/simulation.test:
 	go run ./test/simulation/repeatable bin/repeatable

@@ -11,12 +11,14 @@ const sha256 = (content) => createHash("sha256").update(content).digest("base64"
 
 const readAll = async (stream) => {
   const parts = [];
-  for await (const partialResponse of stream) parts.push(partialResponse);
+  for await (const part of stream) parts.push(part);
   return Buffer.concat(parts);
 };
 
 forEachClient((client, newStore) => {
   const statistics = (store) => store.maintenance.send(new client.GetStatisticsOperation());
+  // getAttachment returns the details and the content of an attachment, or null if it does not
+  // exist. With the type "Revision", it reads from the revision that has the given change vector.
   const getAttachment = async (store, id, name, type = "Document", changeVector = null) => {
     const found = await store.operations.send(new client.GetAttachmentOperation(id, name, type, changeVector));
     if (!found) return null;
@@ -31,6 +33,7 @@ forEachClient((client, newStore) => {
     const user = new User({ name: "Ada" });
     await session.store(user, "users/1");
     const contents = { "profile.png": [1, 2, 3], "background #$^%.jpg": [10, 20, 30, 40, 50], "שלום.txt": [6, 7], empty: [] };
+    // The odd content type must be stored as it is, with its case.
     for (const [name, bytes] of Object.entries(contents)) {
       session.advanced.attachments.store("users/1", name, Buffer.from(bytes), name === "profile.png" ? "ImGgE/jPeG" : undefined);
     }
@@ -62,12 +65,14 @@ forEachClient((client, newStore) => {
     const stats = await statistics(store);
     assert.equal(stats.countOfAttachments, 4);
     assert.equal(stats.countOfUniqueAttachments, 4);
+    // Attachment names are case-insensitive.
     assert.equal((await rawRequest(url, `/databases/${database}/attachments?id=users/1&name=PROFILE.png`)).status, 200);
   });
 
   test("deletes attachments, and clears the flag with the last one", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
+    // The three attachments have the same content, so they count as one unique attachment.
     for (const name of ["a", "b", "c"]) await store.operations.send(new client.PutAttachmentOperation("users/1", name, Buffer.from("same"), "text/plain"));
     assert.deepEqual([(await statistics(store)).countOfAttachments, (await statistics(store)).countOfUniqueAttachments], [3, 1]);
     const session = store.openSession();
@@ -77,6 +82,7 @@ forEachClient((client, newStore) => {
     session.advanced.attachments.delete("users/1", "never there");
     await session.saveChanges();
     assert.deepEqual(store.openSession().advanced.attachments.getNames(null), []);
+    // Deleting an attachment a second time is not an error.
     await store.operations.send(new client.DeleteAttachmentOperation("users/1", "c"));
     await store.operations.send(new client.DeleteAttachmentOperation("users/1", "c"));
     const reader = store.openSession();
@@ -86,7 +92,7 @@ forEachClient((client, newStore) => {
     assert.deepEqual([(await statistics(store)).countOfAttachments, (await statistics(store)).countOfUniqueAttachments], [0, 0]);
   });
 
-  test("deletes a document and its attachments in one batch", async (t) => {
+  test("a batch may delete an attachment after it has deleted its document", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     await store.operations.send(new client.PutAttachmentOperation("users/1", "a", Buffer.from("x"), ""));
@@ -169,6 +175,7 @@ forEachClient((client, newStore) => {
 
   test("keeps attachments that revisions reference", async (t) => {
     const store = await newStore(t);
+    // Each document keeps its four newest revisions.
     const configuration = new client.RevisionsConfiguration();
     const collection = Object.assign(new client.RevisionsCollectionConfiguration(), { minimumRevisionsToKeep: 4 });
     configuration.collections = new Map([["Users", collection]]);
@@ -179,11 +186,15 @@ forEachClient((client, newStore) => {
       const put = await store.operations.send(new client.PutAttachmentOperation("users/1", name, Buffer.from(`content ${name}`), "x/y"));
       etags.push(Number(/A:(\d+)-/.exec(put.changeVector)[1]));
     }
+    // The first write used the etags 1 and 2, for the document and its revision. Each put then uses
+    // one etag for the attachment, one for the document, one for the new revision, and one for each
+    // attachment of that revision.
     assert.deepEqual(etags, [3, 7, 12]);
     const counts = async () => {
       const s = await statistics(store);
       return [s.countOfAttachments, s.countOfUniqueAttachments, s.countOfRevisionDocuments];
     };
+    // The document has three attachments, and its four revisions have 3, 2, 1 and 0, newest first.
     assert.deepEqual(await counts(), [9, 3, 4]);
     const session = store.openSession();
     const revisions = await session.advanced.revisions.getMetadataFor("users/1");
@@ -193,11 +204,15 @@ forEachClient((client, newStore) => {
     assert.equal(revisionAttachment.content.toString(), "content a");
     assert.equal(await getAttachment(store, "users/1", "b", "Revision", revisions[2]["@change-vector"]), null);
 
+    // The delete removes the document's three attachments. It also adds a revision, which displaces
+    // the oldest revision, the one without attachments.
     await session.delete("users/1");
     await session.saveChanges();
     assert.deepEqual(await counts(), [6, 3, 4]);
     assert.equal(await getAttachment(store, "users/1", "a"), null);
     assert.equal((await getAttachment(store, "users/1", "c", "Revision", revisions[0]["@change-vector"])).content.toString(), "content c");
+    // Each further write displaces one revision, with its 1, 2 and then 3 attachments. The content
+    // is deleted with the last revision that references it.
     for (const want of [[5, 3], [3, 3], [0, 0]]) {
       await save(store, { "users/1": new User({ name: `x${want}` }) });
       assert.deepEqual((await counts()).slice(0, 2), want);
@@ -219,7 +234,9 @@ forEachClient((client, newStore) => {
     assert.equal((await request({ Range: "bytes=10-" })).status, 416);
     const etag = fullResponse.headers.get("etag");
     assert.equal((await request({ "If-None-Match": etag })).status, 304);
+    // The server also accepts an ETag without quotes.
     assert.equal((await request({ "If-None-Match": etag.replaceAll('"', "") }, "HEAD")).status, 304);
+    // If-Range does not match, so the response has the whole content.
     assert.equal((await request({ Range: "bytes=0-0", "If-Range": '"other"' })).status, 200);
     assert.equal((await request({ "If-Match": '"A:999-x"' }, "DELETE")).status, 409);
     assert.equal((await request({ "If-Match": etag }, "DELETE")).status, 204);

@@ -1,4 +1,5 @@
-// Tests for queries served by auto-indexes, which the server creates on demand.
+// Tests for queries served by auto-indexes, which the server creates on demand. The test of custom
+// analyzers also defines a static index.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -22,9 +23,11 @@ forEachClient((client, newStore) => {
 
   test("filters with each kind of where clause", async (t) => {
     const session = (await newSeededStore(t)).openSession();
+    // assertNames orders the results by age, so the expected names are in the order Tarzan, john,
+    // Jane, John.
     const assertNames = async (want, query) => assert.deepEqual(await names(query.orderBy("age", "Long")), want);
     await assertNames(["john", "John"], users(session).whereEquals("name", "JOHN"));
-    await assertNames(["John"], users(session).whereEquals("name", "John", true));
+    await assertNames(["John"], users(session).whereEquals("name", "John", true)); // true means case-sensitive
     await assertNames(["Tarzan", "Jane"], users(session).whereNotEquals("name", "john"));
     await assertNames(["john", "Jane"], users(session).whereBetween("age", 9, 25));
     await assertNames(["Jane", "John"], users(session).whereGreaterThan("age", 9));
@@ -85,12 +88,12 @@ forEachClient((client, newStore) => {
     assert.deepEqual(selected.map(({ name, age }) => [name, age]), [["Jane", 25], ["John", 30]]);
     assert.deepEqual(await users(session).whereGreaterThan("age", 20).orderBy("age", "Long").selectFields("name").all(), ["Jane", "John"]);
 
-    const lazy = store.openSession();
-    const one = users(lazy).whereEquals("name", "jane").lazily();
-    const count = users(lazy).whereGreaterThan("age", 5).countLazily();
-    assert.equal((await one.getValue())[0].age, 25);
-    assert.equal(await count.getValue(), 3);
-    assert.equal(lazy.advanced.numberOfRequests, 1);
+    const lazySession = store.openSession();
+    const lazyUsers = users(lazySession).whereEquals("name", "jane").lazily();
+    const lazyCount = users(lazySession).whereGreaterThan("age", 5).countLazily();
+    assert.equal((await lazyUsers.getValue())[0].age, 25);
+    assert.equal(await lazyCount.getValue(), 3);
+    assert.equal(lazySession.advanced.numberOfRequests, 1);
 
     const streamed = [];
     let stats;
@@ -117,12 +120,14 @@ forEachClient((client, newStore) => {
     const store = await newSeededStore(t);
     const session = store.openSession();
     await assert.rejects(session.query({ indexName: "Nope" }).all(), { name: "IndexDoesNotExistException" });
+    // A where clause cannot compare two fields.
     await assert.rejects(session.advanced.rawQuery("from Users where name = city").all(), { name: "InvalidQueryException" });
     await save(store, { "orders/1": new Order({ total: 5 }) });
     assert.deepEqual(await session.query({ collection: "Nobody" }).whereEquals("x", 1).all(), []);
   });
 });
 
+// The tests below store their own documents, instead of the four users above.
 forEachClient((client, newStore) => {
   test("facets, ranges, suggestions", async (t) => {
     const store = await newStore(t);
@@ -143,8 +148,8 @@ forEachClient((client, newStore) => {
     const byRange = await orders().aggregateBy((f) => f.byRanges(ranges.isLessThan(10), ranges.isGreaterThanOrEqualTo(10)).averageOn("total")).execute();
     assert.deepEqual(byRange.total.values.map((v) => [v.range, v.count, v.average]), [["total < 10", 2, 6], ["total >= 10", 1, 3333]]);
 
-    const found = await orders().suggestUsing((b) => b.byField("product", "ifone")).execute();
-    assert.deepEqual(found.product.suggestions, ["iphone"]);
+    const suggested = await orders().suggestUsing((b) => b.byField("product", "ifone")).execute();
+    assert.deepEqual(suggested.product.suggestions, ["iphone"]);
   });
 
   test("facets defined by a setup document", async (t) => {
@@ -164,6 +169,8 @@ forEachClient((client, newStore) => {
   test("custom analyzers and sorters", async (t) => {
     const store = await newStore(t);
     await store.maintenance.send(new client.PutSortersOperation({ name: "Sizes", code: "size => ['s', 'm', 'l'].indexOf(size)" }));
+    // The analyzer is C# source. It lowercases words and removes accents, so "ZOE" finds both "Zoë"
+    // and "Zoe".
     const code = `using Lucene.Net.Analysis;
       public class Folded : Analyzer {
         public override TokenStream TokenStream(string field, System.IO.TextReader reader) {
@@ -187,17 +194,17 @@ forEachClient((client, newStore) => {
 
   test("highlighting, explanations, timings and moreLikeThis", async (t) => {
     const store = await newStore(t);
-    const posts = {};
-    for (let i = 1; i <= 6; i++) posts[`users/${i}`] = new User({ n: i, text: `the ${i % 2 ? "cat" : "dog"} and its ${i % 2 ? "cat" : "dog"} food` });
-    await save(store, posts);
+    const documents = {};
+    for (let i = 1; i <= 6; i++) documents[`users/${i}`] = new User({ n: i, text: `the ${i % 2 ? "cat" : "dog"} and its ${i % 2 ? "cat" : "dog"} food` });
+    await save(store, documents);
     const session = store.openSession();
     const users = () => session.query({ collection: "Users" });
 
-    let found;
+    let highlightings;
     const options = { preTags: ["<i>"], postTags: ["</i>"] };
-    await users().highlight({ fieldName: "text", fragmentLength: 40, fragmentCount: 1, ...options }, (h) => { found = h; }).search("text", "cat").all();
-    assert.deepEqual(found.getFragments("users/1"), ["the <i>cat</i> and its <i>cat</i> food"]);
-    assert.deepEqual(found.getFragments("users/2"), []);
+    await users().highlight({ fieldName: "text", fragmentLength: 40, fragmentCount: 1, ...options }, (h) => { highlightings = h; }).search("text", "cat").all();
+    assert.deepEqual(highlightings.getFragments("users/1"), ["the <i>cat</i> and its <i>cat</i> food"]);
+    assert.deepEqual(highlightings.getFragments("users/2"), []);
 
     let explanations;
     await users().includeExplanations((e) => { explanations = e; }).search("text", "dog").all();
@@ -207,9 +214,11 @@ forEachClient((client, newStore) => {
     await users().timings((x) => { timings = x; }).whereGreaterThan("n", 2).all();
     assert.ok(timings.durationInMs > 0 && Object.keys(timings.timings).length > 0);
 
-    const like = session.advanced.rawQuery("from Users where moreLikeThis(id() = 'users/1', $o)")
+    // The limit of 60% excludes the words that all six documents have. Only "cat" remains, which
+    // users/3 and users/5 share with users/1.
+    const similar = session.advanced.rawQuery("from Users where moreLikeThis(id() = 'users/1', $o)")
       .addParameter("o", { Fields: ["text"], MinimumDocumentFrequency: 1, MaximumDocumentFrequencyPercentage: 60 });
-    assert.deepEqual((await like.all()).map((u) => u.n).sort(), [3, 5]);
+    assert.deepEqual((await similar.all()).map((u) => u.n).sort(), [3, 5]);
   });
 
   test("spatial queries: within a radius, within a shape, and ordered by distance", async (t) => {
@@ -224,11 +233,14 @@ forEachClient((client, newStore) => {
     const users = () => session.query({ collection: "Users" });
     const point = new client.PointField("lat", "lng");
     const numbers = async (query) => (await query.all()).map((u) => u.n);
+    // withinRadius takes kilometers, latitude and longitude. Shapes in WKT (well-known text) have
+    // the longitude first.
     assert.deepEqual(await numbers(users().spatial(point, (c) => c.withinRadius(100, 48.4, 9.99)).orderByDistance(point, 48.4, 9.99)), [1, 2]);
     assert.deepEqual(await numbers(users().spatial(point, (c) => c.withinRadius(50, 48.4, 9.99))), [1]);
     assert.deepEqual(await numbers(users().whereExists("lat").orderByDistanceDescending(point, 48.4, 9.99)), [3, 2, 1]);
     const wkt = new client.WktField("area");
     assert.deepEqual((await numbers(users().spatial(wkt, (c) => c.within("POLYGON((9 48, 11 48, 11 49, 9 49, 9 48))")))).sort(), [1, 2]);
+    // Four numbers are a rectangle: minX minY maxX maxY.
     assert.deepEqual(await numbers(users().spatial(wkt, (c) => c.intersects("9.5 48 11 49"))), [1]);
   });
 });

@@ -10,9 +10,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { tempDir } from "./server.mjs";
 
+// RARE_SCHEDULE is a cron expression that fires only when February 29 is a Sunday, so backups run
+// only when a test starts them.
 const RARE_SCHEDULE = "0 0 29 2 */7";
 
-// runBackup starts a backup task immediately, and waits for its operation to complete.
+// runBackup starts a full or an incremental backup of a task immediately, and waits for its
+// operation to complete.
 async function runBackup(client, store, taskId, isFull) {
   const { operationId, responsibleNode } = await store.maintenance.send(new client.StartBackupOperation(isFull, taskId));
   assert.equal(responsibleNode, "A");
@@ -41,6 +44,8 @@ forEachClient((client, newStore) => {
       assert.ok(existsSync(path.join(status.localBackup.backupDirectory, status.localBackup.fileName)));
 
       const [definition] = (await store.maintenance.server.send(new client.GetDatabaseRecordOperation(store.database))).periodicBackups;
+      // The server masks the key. Sending the mask back keeps the stored key, as the restore below
+      // shows.
       assert.equal(definition.backupEncryptionSettings.key, "***");
       await send(new client.UpdatePeriodicBackupOperation({ ...definition, name: "renamed" }));
       await save(store, { "users/2": new User({ name: "Grace" }) });
@@ -55,7 +60,7 @@ forEachClient((client, newStore) => {
       await restoreOperation.waitForCompletion();
       assert.equal((await openStore(t, client, store.urls[0], "copy").openSession().load("users/2")).name, "Grace");
 
-      await send(new client.ToggleOngoingTaskStateOperation(taskId, "Backup", true));
+      await send(new client.ToggleOngoingTaskStateOperation(taskId, "Backup", true)); // true disables the task
       assert.equal((await send(new client.GetOngoingTaskInfoOperation(taskId, "Backup"))).taskState, "Disabled");
       await send(new client.DeleteOngoingTaskOperation(taskId, "Backup"));
       assert.deepEqual((await rawRequest(store.urls[0], `/databases/${store.database}/tasks`)).json.OngoingTasks, []);
@@ -63,23 +68,23 @@ forEachClient((client, newStore) => {
   }
 
   test("a server-wide task applies to databases created later, but not to excluded ones", async (t) => {
-    const [excluded, folderPath] = [await newStore(t), tempDir(t)];
-    const send = (operation) => excluded.maintenance.server.send(operation);
+    const [excludedStore, folderPath] = [await newStore(t), tempDir(t)];
+    const send = (operation) => excludedStore.maintenance.server.send(operation);
     const listBackupTasks = async (store) => (await send(new client.GetDatabaseRecordOperation(store.database))).periodicBackups;
     const { name } = await send(new client.PutServerWideBackupConfigurationOperation({
-      fullBackupFrequency: RARE_SCHEDULE, localSettings: { folderPath }, excludedDatabases: [excluded.database],
+      fullBackupFrequency: RARE_SCHEDULE, localSettings: { folderPath }, excludedDatabases: [excludedStore.database],
     }));
-    const later = await newStore(t, excluded.urls[0]);
-    const [task] = await listBackupTasks(later);
-    assert.deepEqual([await listBackupTasks(excluded), task.name], [[], `Server Wide Backup, ${name}`]);
-    await runBackup(client, later, task.taskId, true);
-    assert.ok(existsSync(path.join(folderPath, later.database)));
+    const laterStore = await newStore(t, excludedStore.urls[0]);
+    const [task] = await listBackupTasks(laterStore);
+    assert.deepEqual([await listBackupTasks(excludedStore), task.name], [[], `Server Wide Backup, ${name}`]);
+    await runBackup(client, laterStore, task.taskId, true);
+    assert.ok(existsSync(path.join(folderPath, laterStore.database)));
 
     const definition = await send(new client.GetServerWideBackupConfigurationOperation(name));
     await send(new client.PutServerWideBackupConfigurationOperation({ ...definition, excludedDatabases: [] }));
     await send(new client.ToggleServerWideTaskStateOperation(name, "Backup", true));
-    assert.equal((await listBackupTasks(excluded))[0].disabled, true);
+    assert.equal((await listBackupTasks(excludedStore))[0].disabled, true);
     await send(new client.DeleteServerWideTaskOperation(name, "Backup"));
-    assert.deepEqual([await listBackupTasks(later), await send(new client.GetServerWideBackupConfigurationsOperation())], [[], []]);
+    assert.deepEqual([await listBackupTasks(laterStore), await send(new client.GetServerWideBackupConfigurationsOperation())], [[], []]);
   });
 });

@@ -6,9 +6,11 @@ import { setImmediate } from "node:timers/promises";
 
 import { forEachClient, save, User } from "./clients.mjs";
 
-const COUNT = 20_000;
+// DOCUMENTS_MIN is the least number of documents that the first test inserts.
+const DOCUMENTS_MIN = 20_000;
 
-// insertUsers bulk-inserts count users, and returns the finished bulk insert.
+// insertUsers bulk-inserts the documents users/0 to users/<count - 1>, and returns the finished
+// bulk insert.
 async function insertUsers(store, count, options) {
   const bulk = store.bulkInsert(options);
   for (let i = 0; i < count; i++) await bulk.store(new User({ name: `user ${i}` }), `users/${i}`);
@@ -29,32 +31,36 @@ forEachClient((client, newStore) => {
   test("bulk insert stores many documents, with their metadata", async (t) => {
     const store = await newStore(t);
     const bulk = store.bulkInsert();
-    let sawProgress = false; // progress is reported about once per second, so a fast machine stores more than COUNT
+    // The server reports progress about once per second. The loop therefore continues after
+    // DOCUMENTS_MIN documents until a report has arrived, but for 30 s at most.
+    let sawProgress = false;
     bulk.on("progress", ({ progress }) => { sawProgress ||= progress?.documentsProcessed > 0; });
     let count = 0;
-    for (const end = Date.now() + 30_000; count < COUNT || !sawProgress && Date.now() < end; count++) {
+    for (const end = Date.now() + 30_000; count < DOCUMENTS_MIN || !sawProgress && Date.now() < end; count++) {
       const metadata = count === 7 ? { "@collection": "Users", mood: "good" } : undefined;
       await bulk.store(new User({ name: `user ${count}`, about: "x".repeat(100) }), `users/${count}`, metadata);
-      if (count % 1000 === 0) await setImmediate(); // yield to the event loop
+      if (count % 1000 === 0) await setImmediate(); // lets the client receive progress reports
     }
     await bulk.finish();
     assert.ok(sawProgress, "no progress was reported");
     assert.equal((await statistics(client, store)).countOfDocuments, count);
     const session = store.openSession();
-    const users = await session.load(["users/7", `users/${COUNT - 1}`], User);
+    const users = await session.load(["users/7", `users/${DOCUMENTS_MIN - 1}`], User);
     assert.equal(users["users/7"].name, "user 7");
     assert.equal(session.advanced.getMetadataFor(users["users/7"]).mood, "good");
-    assert.equal(users[`users/${COUNT - 1}`].name, `user ${COUNT - 1}`);
+    assert.equal(users[`users/${DOCUMENTS_MIN - 1}`].name, `user ${DOCUMENTS_MIN - 1}`);
   });
 
   test("skipOverwriteIfUnchanged does not rewrite unchanged documents", async (t) => {
     const store = await newStore(t);
     await insertUsers(store, 50);
-    const before = (await statistics(client, store)).lastDocEtag;
+    const etagBefore = (await statistics(client, store)).lastDocEtag;
+    // Each write takes one etag. With the option, only the one new user is written; without it, all
+    // 50 users are written again.
     await insertUsers(store, 51, { skipOverwriteIfUnchanged: true });
-    assert.equal((await statistics(client, store)).lastDocEtag, before + 1);
+    assert.equal((await statistics(client, store)).lastDocEtag, etagBefore + 1);
     await insertUsers(store, 50, {});
-    assert.equal((await statistics(client, store)).lastDocEtag, before + 51);
+    assert.equal((await statistics(client, store)).lastDocEtag, etagBefore + 51);
   });
 
   test("an aborted bulk insert fails with BulkInsertAbortedException", async (t) => {
@@ -73,6 +79,7 @@ forEachClient((client, newStore) => {
     const store = await newStore(t);
     const bulk = store.bulkInsert();
     await bulk.store(new User({ name: "fine" }), "users/1");
+    // This command fails, because a document cannot move to another collection.
     await bulk.store({ name: "elsewhere" }, "users/1", { "@collection": "Others" });
     await assert.rejects(() => bulk.finish(), (error) => {
       assert.match(`${error.name} ${error.message}`, /command 2 of the stream.*users\/1/);
@@ -91,6 +98,7 @@ forEachClient((client, newStore) => {
     series.dispose();
     await bulk.countersFor("users/1").increment("likes", 5);
     await bulk.countersFor("users/1").increment("likes", 2);
+    // The content looks like JSON delimiters, but the server must read it as raw bytes.
     await bulk.attachmentsFor("users/1").store("photo", Buffer.from("]},{[ raw"), "image/png");
     await bulk.store(new User({ name: "b" }), "users/2");
     await bulk.finish();
@@ -108,7 +116,7 @@ forEachClient((client, newStore) => {
     await insertUsers(store, 1000);
     const session = store.openSession();
     const byPrefix = await collect(await session.advanced.stream("users/9"));
-    assert.equal(byPrefix.length, 111);
+    assert.equal(byPrefix.length, 111); // 9, 90 to 99, and 900 to 999
     assert.deepEqual([byPrefix[0].id, byPrefix[0].document.name], ["users/9", "user 9"]);
     const page = await collect(await session.advanced.stream("users/", { startAfter: "users/1", pageSize: 2 }));
     assert.deepEqual(page.map((row) => row.id), ["users/10", "users/100"]);

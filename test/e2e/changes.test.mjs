@@ -1,4 +1,6 @@
-// Tests for the Changes API with the official clients.
+// Tests for the Changes API, with which the official clients receive notifications over a
+// WebSocket. A subscription in this file is a request for such notifications. It is unrelated to
+// the subscription tasks in subscriptions.test.mjs.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -9,8 +11,9 @@ import WebSocket from "ws";
 import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, tempDir, within } from "./server.mjs";
 
-// observe subscribes, waits for the server's confirmation, and collects the notifications. The
-// result's until(n) waits for n changes.
+// observe subscribes, waits for the server's confirmation, and collects the notifications. In the
+// result, list holds the notifications, and stop unsubscribes. until(n) waits until there are n
+// notifications, and returns them as "<type> <document ID>".
 async function observe(observable) {
   const list = [];
   let wake = () => {};
@@ -21,7 +24,7 @@ async function observe(observable) {
     list,
     stop: () => observable.off("data", onChange),
     async until(n) {
-      while (list.length < n) await within(5000, `${n} changes, not ${list.length}`, new Promise((resolve) => { wake = resolve; }));
+      while (list.length < n) await within(5000, `${n} changes, but got ${list.length}`, new Promise((resolve) => { wake = resolve; }));
       return list.map(({ type, id }) => `${type} ${id}`);
     },
   };
@@ -33,8 +36,10 @@ async function connectChanges(t, store) {
   t.after(() => changes.dispose());
   changes.on("error", () => {}); // the client reconnects after an error
   await within(5000, "the connection", changes.ensureConnectedNow());
-  // After the first message, the client subscribes to the topology. If the server stops before it
-  // confirms that subscription, the client throws an uncatchable error.
+  // After the server's first message, the client subscribes to changes of the topology. If the
+  // server stops before it confirms that subscription, the client throws an uncatchable error, so
+  // wait for the confirmation. The client keeps its subscriptions in the private map _counters,
+  // which is unrelated to the counters of documents.
   while (!changes._counters.has("Topology")) await new Promise(setImmediate);
   await within(5000, "the topology subscription", changes._counters.get("Topology").ensureSubscribedNow());
   return changes;
@@ -45,8 +50,8 @@ forEachClient((client, newStore) => {
     const store = await newStore(t);
     const changes = await connectChanges(t, store);
     const byId = await observe(changes.forDocument("users/1"));
-    const prefix = await observe(changes.forDocumentsStartingWith("users/1"));
-    const collection = await observe(changes.forDocumentsInCollection("users"));
+    const byPrefix = await observe(changes.forDocumentsStartingWith("users/1"));
+    const byCollection = await observe(changes.forDocumentsInCollection("users"));
     const all = await observe(changes.forAllDocuments());
     await save(store, { "users/1": new User({ name: "Ada" }) });
     await save(store, { "users/10": new User({ name: "Grace" }), "users/2": new User({ name: "Barbara" }), "things/1": { a: 1 } });
@@ -56,8 +61,8 @@ forEachClient((client, newStore) => {
 
     assert.deepEqual(await all.until(5), ["Put users/1", "Put users/10", "Put users/2", "Put things/1", "Delete users/1"]);
     assert.deepEqual(await byId.until(2), ["Put users/1", "Delete users/1"]);
-    assert.deepEqual(await prefix.until(3), ["Put users/1", "Put users/10", "Delete users/1"]);
-    assert.deepEqual(await collection.until(4), ["Put users/1", "Put users/10", "Put users/2", "Delete users/1"]);
+    assert.deepEqual(await byPrefix.until(3), ["Put users/1", "Put users/10", "Delete users/1"]);
+    assert.deepEqual(await byCollection.until(4), ["Put users/1", "Put users/10", "Put users/2", "Delete users/1"]);
     assert.match(all.list[0].changeVector, /^A:\d+-/);
     assert.equal(all.list[0].collectionName, "Users");
   });
@@ -70,7 +75,9 @@ forEachClient((client, newStore) => {
     await save(store, { "users/1": new User({}) });
     await byId.until(1);
     byId.stop();
-    const otherDocument = await observe(changes.forDocument("users/3")); // confirmed after the unsubscribe above
+    // The server handles messages in order, so once it confirms this subscription, it has also
+    // ended the previous one.
+    const otherDocument = await observe(changes.forDocument("users/3"));
     await save(store, { "users/1": new User({}), "users/3": new User({}) });
     assert.deepEqual(await otherDocument.until(1), ["Put users/3"]);
     assert.equal((await all.until(3)).length, 3);
@@ -91,16 +98,18 @@ forEachClient((client, newStore) => {
     const store = await newStore(t);
     const definition = Object.assign(new client.IndexDefinition(), { name: "ByName", maps: new Set(["map('Users', u => ({ name: u.name }))"]) });
     await store.maintenance.send(new client.PutIndexesOperation(definition));
-    const index = await observe((await connectChanges(t, store)).forIndex("byname"));
+    const byIndex = await observe((await connectChanges(t, store)).forIndex("byname"));
     await store.maintenance.send(new client.SetIndexesPriorityOperation("ByName", "High"));
     await store.maintenance.send(new client.SetIndexesLockOperation("ByName", "LockedError"));
-    await index.until(2);
-    assert.deepEqual(index.list.map(({ type, name }) => `${type} ${name}`), ["PriorityChanged ByName", "LockModeChanged ByName"]);
+    await byIndex.until(2);
+    assert.deepEqual(byIndex.list.map(({ type, name }) => `${type} ${name}`), ["PriorityChanged ByName", "LockModeChanged ByName"]);
   });
 
   test("reconnects after a restart, and restores its subscriptions", async (t) => {
     const dir = tempDir(t);
-    let server = await Server.start(t, [`--DataDir=${dir}`, "--ServerUrl=http://127.0.0.1:0"]); // bypasses the recorder, so that the restart can reuse the port
+    // An explicit ServerUrl turns off the recording proxy (see Server.start). server.url then has
+    // the port of the server itself, which the restart reuses.
+    let server = await Server.start(t, [`--DataDir=${dir}`, "--ServerUrl=http://127.0.0.1:0"]);
     const { port } = new URL(server.url);
     const store = await newStore(t, server.url);
     const changes = await connectChanges(t, store);
@@ -134,6 +143,6 @@ test("rejects a missing database, and closes the connection when the database is
   await within(5000, "the connection", once(socket, "open"));
   await rawRequest(url, "/admin/databases", { method: "DELETE", body: { DatabaseNames: ["shop"], HardDelete: true } });
   const [code, reason] = await within(5000, "the connection to close", closed);
-  assert.equal(code, 1001);
+  assert.equal(code, 1001); // the WebSocket close code "going away"
   assert.match(String(reason), /closed/);
 });

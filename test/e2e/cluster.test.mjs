@@ -16,14 +16,16 @@ async function respondingNode(session) {
   return stats.nodeTag;
 }
 
-// readNodeTags returns the sorted, concatenated tags of the nodes that serve three consecutive
-// sessions.
+// readNodeTags returns the sorted, concatenated tags of the nodes that serve the reads of three
+// consecutive sessions: "A" if node A serves all of them, "ABC" if each node serves one.
 async function readNodeTags(store) {
   const tags = new Set();
   for (let i = 0; i < 3; i++) tags.add(await respondingNode(store.openSession()));
   return [...tags].sort().join("");
 }
 
+// saveReplicated stores a user, and waits until it is replicated as options requires: to a
+// majority, or to a number of other replicas.
 async function saveReplicated(store, id, name, options) {
   const session = store.openSession();
   await session.store(new User({ name }), id);
@@ -31,6 +33,8 @@ async function saveReplicated(store, id, name, options) {
   await session.saveChanges();
 }
 
+// loadName reads the name of a user directly from one node. It returns undefined if the node does
+// not have the document.
 const loadName = async (node, id) => (await rawRequest(node.url, `/databases/Shop/docs?id=${id}`)).json?.Results?.[0]?.name;
 
 forEachClient((client) => {
@@ -40,6 +44,8 @@ forEachClient((client) => {
     const [a, b, c] = nodes;
     await rawRequest(a.url, "/admin/databases?name=Shop", { method: "PUT", body: { DatabaseName: "Shop", Topology: { Members: ["A", "B", "C"] } } });
     for (const node of nodes) await until(`${node.tag} has the database`, async () => (await rawRequest(node.url, "/databases/Shop/stats")).status === 200);
+    // openShop opens a store that initially knows only node C. The client still prefers node A,
+    // because A is the first node in the database's topology.
     const openShop = (t, conventions = {}) => {
       const store = new client.DocumentStore(c.url, "Shop");
       Object.assign(store.conventions, conventions);
@@ -70,16 +76,17 @@ forEachClient((client) => {
       assert.equal(await users().whereEquals("name", "Cy").count(), 1);
     });
 
-    await t.test("RoundRobin", async (t) => {
+    await t.test("RoundRobin spreads reads over all nodes", async (t) => {
       assert.equal(await readNodeTags(openShop(t, { readBalanceBehavior: "RoundRobin" })), "ABC");
     });
 
-    await t.test("FastestNode", async (t) => {
+    await t.test("FastestNode reads from the winner of the speed test", async (t) => {
       const fastestNodeStore = openShop(t, { readBalanceBehavior: "FastestNode" });
       const load = async () => assert.equal((await fastestNodeStore.openSession().load("users/1")).name, "Ada");
       await load();
-      // Neither client starts its first speed test automatically: both treat their initial mode, 1,
-      // as a speed test that is being set up.
+      // In a speed test, the client sends its reads to all nodes to find the fastest one. Neither
+      // client starts its first speed test automatically: both treat their initial speedTestMode,
+      // 1, as a speed test that is being set up. The value 2 means that a speed test is running.
       const executor = fastestNodeStore.getRequestExecutor();
       executor._nodeSelector._state.speedTestMode = 2;
       assert.ok(executor.inSpeedTestPhase());
@@ -87,19 +94,20 @@ forEachClient((client) => {
       assert.equal(await readNodeTags(fastestNodeStore), (await executor.getFastestNode()).currentNode.clusterTag);
     });
 
-    await t.test("UseSessionContext", async (t) => {
+    await t.test("UseSessionContext sends the reads and writes of a tenant to one node", async (t) => {
       let tenant;
       const balanced = openShop(t, { loadBalanceBehavior: "UseSessionContext", loadBalancerPerSessionContextSelector: () => tenant });
-      const used = new Set();
+      const usedTags = new Set();
       for (let i = 0; i < 8; i++) {
         tenant = `tenants/${i}`;
         const tag = await readNodeTags(balanced);
         const doc = new User({ name: tenant });
         await save(balanced, { [tenant]: doc });
         assert.equal(await loadName(nodes.find((n) => n.tag === tag), tenant), tenant);
-        used.add(tag);
+        usedTags.add(tag);
       }
-      assert.ok(used.size > 1, "all tenants use one node");
+      assert.ok(usedTags.size > 1, "the tenants must be spread over more than one node");
+      // There are three users and eight tenants.
       for (const node of nodes) await until(`${node.tag} has all documents`, async () => (await rawRequest(node.url, "/databases/Shop/stats")).json.CountOfDocuments === 11);
     });
 
@@ -135,24 +143,32 @@ forEachClient((client) => {
       await until("C has the document", async () => await loadName(c, "users/4") === "Di");
     });
 
-    await t.test("keeps working with one node, even after that node restarts", async () => {
+    await t.test("without a majority, one node serves writes and queries even after a restart, but refuses cluster commands", async () => {
+      // Node A is still down, so only C remains. The field left of users/5 is for the delete by
+      // query below.
       await b.kill();
       await save(store, { "users/5": new User({ name: "Eve", age: 5, left: true }) });
       await c.kill();
       await c.start();
+      // A compare-exchange value needs a majority. The refusal is awaited at the end, so that the
+      // other checks run in the meantime.
       const refusal = assert.rejects(openShop(t).operations.send(new client.PutCompareExchangeValueOperation("k", 1, 0)), /nodes A, B are unreachable/);
       const session = store.openSession();
       const fay = new User({ name: "Fay", age: 6, city: "Ulm" });
       await session.store(fay);
       session.advanced.patch("users/1", "age", 36);
       await session.saveChanges();
-      assert.match(fay.id, /-C[A-Z]{8}$/); // without a majority, the HiLo range gets a unique tag
+      // The client generates IDs from a HiLo range, a range of numbers that it gets from a node.
+      // Without a majority, node C adds eight random letters to its tag to keep the IDs unique.
+      assert.match(fay.id, /-C[A-Z]{8}$/);
       assert.equal(await users().whereGreaterThan("age", 0).count(), 3);
 
       const streaming = store.openSession();
       const streamed = [];
       for await (const row of await streaming.advanced.stream(users(streaming).whereEquals("age", 6))) streamed.push(row.id);
       assert.deepEqual(streamed, [fay.id]);
+      // The node cannot propose an auto-index, so it scans the collection. The CLI warns of that in
+      // each output format.
       for (const format of ["ndjson", "table"]) {
         const { stdout, stderr } = await promisify(execFile)(BINARY, ["query", `${c.url}/Shop`, "from Users where age = 6", "-o", format]);
         assert.match(stdout, /Fay/);

@@ -1,5 +1,9 @@
 // Tests for cluster-wide transactions: ClusterWide sessions, their atomic guards, and
 // compare-exchange values in them.
+//
+// An atomic guard is a compare-exchange value with the key "rvn-atomic/<document ID>". It records
+// the last cluster-wide transaction that wrote the document, so that concurrent transactions
+// conflict. An ordinary session writes to a single node, and does not change guards.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -10,7 +14,9 @@ import { within } from "./server.mjs";
 const CLUSTER_WIDE = { transactionMode: "ClusterWide" };
 
 forEachClient((client, newStore) => {
+  // listValues returns the compare-exchange values whose keys start with prefix, by key.
   const listValues = (store, prefix) => store.operations.send(new client.GetCompareExchangeValuesOperation({ startWith: prefix }));
+  // assertConflict returns true so that it can also serve as the validator of assert.rejects.
   const assertConflict = (error) => {
     assert.equal(error.name, "ClusterTransactionConcurrencyException", error.stack);
     return true;
@@ -46,18 +52,18 @@ forEachClient((client, newStore) => {
     await first.store(new User({ name: "a" }), "users/1");
     await first.store(new User({ name: "b" }), "users/2");
     await first.saveChanges();
-    const [one, two] = [store.openSession(CLUSTER_WIDE), store.openSession(CLUSTER_WIDE)];
-    const loaded = await one.load(["users/1", "users/2"]);
-    (await two.load("users/1")).name = "changed";
-    await two.saveChanges();
+    const [loser, winner] = [store.openSession(CLUSTER_WIDE), store.openSession(CLUSTER_WIDE)];
+    const loaded = await loser.load(["users/1", "users/2"]);
+    (await winner.load("users/1")).name = "changed";
+    await winner.saveChanges();
     loaded["users/1"].name = "lost";
-    await one.delete(loaded["users/2"]);
-    await assert.rejects(one.saveChanges(), assertConflict);
+    await loser.delete(loaded["users/2"]);
+    await assert.rejects(loser.saveChanges(), assertConflict);
     const after = await store.openSession().load(["users/1", "users/2"]);
     assert.deepEqual([after["users/1"].name, after["users/2"].name], ["changed", "b"]);
   });
 
-  test("detects single-node writes made since the load", async (t) => {
+  test("detects a write that an ordinary session made since the load", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "a" }) });
     const clusterSession = store.openSession(CLUSTER_WIDE);
@@ -106,9 +112,9 @@ forEachClient((client, newStore) => {
     const results = await Promise.allSettled(["users/1", "users/2", "users/3"].map((id) => register(id, "ada@example.com")));
     assert.equal(results.filter((r) => r.status === "fulfilled").length, 1);
     for (const r of results) if (r.status === "rejected") assertConflict(r.reason);
-    const taken = await store.operations.send(new client.GetCompareExchangeValueOperation("emails/ada@example.com"));
+    const reservation = await store.operations.send(new client.GetCompareExchangeValueOperation("emails/ada@example.com"));
     const users = await store.openSession().load(["users/1", "users/2", "users/3"]);
-    assert.deepEqual(Object.entries(users).filter(([, u]) => u).map(([id]) => id), [taken.value]);
+    assert.deepEqual(Object.entries(users).filter(([, u]) => u).map(([id]) => id), [reservation.value]);
   });
 
   test("reads, changes and deletes compare-exchange values in a session", async (t) => {
@@ -121,11 +127,11 @@ forEachClient((client, newStore) => {
     const next = store.openSession(CLUSTER_WIDE);
     const all = await next.advanced.clusterTransaction.getCompareExchangeValues(["k0", "k1", "k2", "k3", "k4", "k5"]);
     assert.deepEqual(Object.values(all).map((v) => v.value ?? null), [5, "testing", true, false, 0, null]);
-    const before = all.k0.index;
+    const indexBefore = all.k0.index;
     all.k0.value = 6;
     next.advanced.clusterTransaction.deleteCompareExchangeValue(all.k1);
     await next.saveChanges();
-    assert.ok(all.k0.index > before);
+    assert.ok(all.k0.index > indexBefore);
     const remaining = await listValues(store, "k");
     assert.equal(remaining.k0.value, 6);
     assert.equal(remaining.k1, undefined);
@@ -178,17 +184,19 @@ forEachClient((client, newStore) => {
     const after = store.openSession();
     for (const user of users) {
       const vector = session.advanced.getChangeVectorFor(user);
-      assert.equal((await after.advanced.revisions.get(vector)).name, user.name); // each has a change vector of its own
+      assert.equal((await after.advanced.revisions.get(vector)).name, user.name); // one transaction gives each document its own change vector
     }
     assert.equal((await within(5000, "the change", notification)).id, "users/2");
   });
 
-  test("applies a repeated request ID only once", async (t) => {
+  test("applies a request only once if it is repeated with the same raft-request-id", async (t) => {
     const store = await newStore(t);
     const path = `/databases/${store.database}/bulk_docs?&disableAtomicDocumentWrites=false&raft-request-id=once`;
     const body = { TransactionMode: "ClusterWide", Commands: [{ Type: "PUT", Id: "a", Document: { n: 1 } }] };
     const first = await rawRequest(store.urls[0], path, { method: "POST", body });
     assert.equal(first.status, 201, first.text);
+    // If the server applied this request again, it would conflict with the guard that the first
+    // request created.
     const second = await rawRequest(store.urls[0], path, { method: "POST", body });
     assert.deepEqual(second.json, first.json);
   });

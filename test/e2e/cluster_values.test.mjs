@@ -7,9 +7,11 @@ import { forEachClient, rawRequest, User } from "./clients.mjs";
 import { Server } from "./server.mjs";
 
 forEachClient((client, newStore) => {
+  // The index of a compare-exchange value is its version. A put or a delete succeeds only if it
+  // passes the current index; 0 means that the key must not exist yet.
   const put = (store, key, value, index, metadata) =>
     store.operations.send(new client.PutCompareExchangeValueOperation(key, value, index, metadata));
-  const get = (store, key, clazz) => store.operations.send(new client.GetCompareExchangeValueOperation(key, clazz));
+  const get = (store, key, valueClass) => store.operations.send(new client.GetCompareExchangeValueOperation(key, valueClass));
 
   test("puts, gets, replaces and deletes a value by its index", async (t) => {
     const store = await newStore(t);
@@ -51,6 +53,7 @@ forEachClient((client, newStore) => {
       Object.keys(await store.operations.send(new client.GetCompareExchangeValuesOperation(parameters)));
     assert.deepEqual(await list({ startWith: "b/" }), ["b/1", "b/2", "b/3"]);
     assert.deepEqual(await list({ startWith: "b/", start: 1, pageSize: 1 }), ["b/2"]);
+    // The client returns a missing key too, with the value null and the index -1.
     assert.deepEqual((await list({ keys: ["a", "nope", "b/1"] })).sort(), ["a", "b/1", "nope"]);
     const { nope } = await store.operations.send(new client.GetCompareExchangeValuesOperation({ keys: ["a", "nope"] }));
     assert.deepEqual([nope.value, nope.index], [null, -1]);
@@ -83,6 +86,8 @@ forEachClient((client, newStore) => {
     const next = () => store.maintenance.send(new client.NextIdentityForOperation("users|"));
     assert.equal(await next(), 1);
     assert.equal(await next(), 2);
+    // An identity is a cluster-wide counter for IDs. Seeding sets its latest value, but lowers it
+    // only if the last argument, forceUpdate, is true.
     assert.equal(await store.maintenance.send(new client.SeedIdentityForOperation("users", 1990)), 1990);
     assert.equal(await store.maintenance.send(new client.SeedIdentityForOperation("users", 5)), 1990);
     assert.equal(await next(), 1991);
@@ -90,14 +95,14 @@ forEachClient((client, newStore) => {
     assert.deepEqual(await store.maintenance.send(new client.GetIdentitiesOperation()), { "users|": 5 });
   });
 
-  test("generates identity IDs for IDs that end with |", async (t) => {
+  test("completes an ID that ends with | with the next value of its identity", async (t) => {
     const store = await newStore(t);
     const session = store.openSession();
     const users = [new User({ name: "a" }), new User({ name: "b" })];
     for (const user of users) await session.store(user, "users|");
     await session.saveChanges();
     assert.deepEqual(users.map((u) => u.id), ["users/1", "users/2"]);
-    await store.maintenance.send(new client.NextIdentityForOperation("users|"));
+    await store.maintenance.send(new client.NextIdentityForOperation("users|")); // uses up the value 3
     const later = store.openSession();
     const user = new User({ name: "c" });
     await later.store(user, "users|");

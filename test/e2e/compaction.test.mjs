@@ -1,4 +1,4 @@
-// Compaction and operations, through the official clients.
+// Tests for compaction, which the official clients start and wait for as an operation.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -21,6 +21,7 @@ forEachClient((client, newStore) => {
     const dir = tempDir(t);
     const { url } = await Server.start(t, [`--DataDir=${dir}`]);
     const store = await newStore(t, url);
+    // Write 1,000 documents with random padding, which compresses poorly, and delete 900 of them.
     for (let batch = 0; batch < 20; batch++) {
       const users = {};
       for (let i = 0; i < 50; i++) users[`users/${batch}-${i}`] = new User({ name: `user ${i}`, pad: randomBytes(2000).toString("hex") });
@@ -40,7 +41,7 @@ forEachClient((client, newStore) => {
 
     const { json: { Result: sizes } } = await rawRequest(url, `/operations/state?id=${operation.id}`);
     assert.ok(sizes.BytesAfter < sizes.BytesBefore / 3, JSON.stringify(sizes));
-    assert.ok(directorySize(path.join(dir, "Databases")) < sizes.BytesAfter + (1 << 20), "the files are larger than the reported size");
+    assert.ok(directorySize(path.join(dir, "Databases")) < sizes.BytesAfter + (1 << 20), "the files exceed the reported size by 1 MiB or more");
     const after = await store.maintenance.send(new client.GetStatisticsOperation());
     for (const name of ["countOfDocuments", "countOfTombstones", "lastDocEtag", "lastDatabaseEtag", "databaseChangeVector", "databaseId"]) {
       assert.equal(after[name], before[name], name);
@@ -54,8 +55,10 @@ forEachClient((client, newStore) => {
     const store = await newStore(t);
     const operation = await store.maintenance.server.send(
       new client.CompactDatabaseOperation({ databaseName: store.database, documents: true, indexes: [] }));
+    // The server's message ends with this phrase, because clients recognize the error by it.
     await assert.rejects(operation.waitForCompletion(),
       /Unable to cast object of type 'PureMemoryStorageEnvironmentOptions' to type 'DirectoryStorageEnvironmentOptions'/);
+    // The database still responds.
     assert.equal(await store.openSession().load("users/1"), null);
   });
 });

@@ -17,6 +17,8 @@ function order(n) {
   return new Order({ company: `companies/${n % 91}-A`, employee: `employees/${n % 9}-A`, orderedAt: new Date(8e11 + n * 1e7).toISOString(), lines });
 }
 
+// writeOrders writes the orders with the numbers from "from" up to but excluding "to", 500 in each
+// session.
 async function writeOrders(store, from, to) {
   for (let n = from; n < to; n += 500) {
     const orders = {};
@@ -25,10 +27,11 @@ async function writeOrders(store, from, to) {
   }
 }
 
+// sizes returns the size of the collection Orders in bytes, as stored and without compression.
 async function sizes(url, store) {
   const { json } = await rawRequest(url, `/databases/${store.database}/collections/stats/detailed`);
   const { DocumentsSize, DocumentsSizeBeforeCompression } = json.Collections.Orders;
-  return { stored: DocumentsSize.SizeInBytes, before: DocumentsSizeBeforeCompression.SizeInBytes };
+  return { stored: DocumentsSize.SizeInBytes, uncompressed: DocumentsSizeBeforeCompression.SizeInBytes };
 }
 
 forEachClient((client, newStore) => {
@@ -38,19 +41,19 @@ forEachClient((client, newStore) => {
     const store = await newStore(t, server.url);
     await writeOrders(store, 0, 500);
     let size = await sizes(server.url, store);
-    assert.equal(size.stored, size.before, "nothing is compressed before it is configured");
+    assert.equal(size.stored, size.uncompressed, "nothing may be compressed before compression is configured");
 
     const response = await store.maintenance.send(new client.UpdateDocumentsCompressionConfigurationOperation({
       collections: ["Orders"], compressRevisions: true, compressAllCollections: false,
     }));
     assert.ok(response.raftCommandIndex > 0);
-    // The first documents train the dictionary. Each round rewrites the same documents, until all
-    // are compressed with that dictionary.
-    for (let round = 0; round < 20 && size.stored > 0.5 * size.before; round++) {
+    // The server trains a compression dictionary on the first documents. Each round rewrites the
+    // same documents, until enough of them use that dictionary to halve the size of the collection.
+    for (let round = 0; round < 20 && size.stored > 0.5 * size.uncompressed; round++) {
       await writeOrders(store, 0, 3000);
       size = await sizes(server.url, store);
     }
-    assert.ok(size.stored <= 0.5 * size.before, JSON.stringify(size));
+    assert.ok(size.stored <= 0.5 * size.uncompressed, JSON.stringify(size));
 
     const session = store.openSession();
     for (const n of [0, 499, 2999]) {
@@ -73,6 +76,6 @@ forEachClient((client, newStore) => {
     await save(store, { "orders/1": new Order({ text }) });
     assert.equal((await store.openSession().load("orders/1")).text, text);
     const size = await sizes(url, store);
-    assert.ok(size.stored < size.before / 2, JSON.stringify(size));
+    assert.ok(size.stored < size.uncompressed / 2, JSON.stringify(size));
   });
 });

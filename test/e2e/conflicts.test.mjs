@@ -9,10 +9,15 @@ import { test } from "node:test";
 import { forEachClient, save, User } from "./clients.mjs";
 import { tempDir } from "./server.mjs";
 
+// timestamp returns a fixed time whose seconds are the digit second. user returns a document of the
+// dump that was modified at that time.
 const timestamp = (second) => `2024-01-01T00:00:0${second}.0000000Z`;
 const user = (name, id, second) => ({ name, "@metadata": { "@collection": "Users", "@id": id, "@last-modified": timestamp(second) } });
+// version returns a conflicting version from another node, B. A doc of null is a delete.
 const version = (id, doc, second) => ({ Id: id, Collection: "Users", ChangeVector: "B:1-1123456789012345678901", LastModified: timestamp(second), Doc: doc });
 
+// After DUMP is imported, users/1 has the conflicting versions Ada and Eve, and users/2 has Max and
+// a delete. things/1 has no conflict, and references users/1.
 const DUMP = JSON.stringify({
   BuildVersion: 54117,
   Docs: [user("Ada", "users/1", 1), user("Max", "users/2", 1), { friend: "users/1", "@metadata": { "@id": "things/1", "@collection": "Things" } }],
@@ -20,6 +25,7 @@ const DUMP = JSON.stringify({
   Conflicts: [version("users/1", user("Eve", "users/1", 2), 2), version("users/2", null, 2)],
 });
 
+// names returns the name in each conflicting version, or null for a delete.
 const names = (results) => results.map(({ doc }) => doc && doc.name);
 
 forEachClient((client, newStore) => {
@@ -40,6 +46,7 @@ forEachClient((client, newStore) => {
     const store = await newStoreWithConflicts(t);
     await assert.rejects(() => store.openSession().load("users/1"), { name: "DocumentConflictException" });
     const session = store.openSession();
+    // An include of a conflicted document does not fail the load.
     const thing = await session.include("friend").load("things/1");
     assert.equal(thing.friend, "users/1");
     assert.equal((await store.openSession().query({ collection: "Users" }).all()).length, 0);
@@ -59,6 +66,7 @@ forEachClient((client, newStore) => {
     assert.equal((await session.load("users/1", User)).name, "Eve");
     assert.equal(await session.countersFor("users/1").get("likes"), 7, "the document must keep its counters");
     assert.deepEqual((await getConflicts(store, "users/1")).results, []);
+    // The versions that were in conflict are kept as revisions.
     const revisions = await session.advanced.revisions.getFor("users/1");
     assert.deepEqual(revisions.map(({ name }) => name).sort(), ["Ada", "Eve"]);
   });
@@ -86,9 +94,11 @@ forEachClient((client, newStore) => {
   test("a collection's resolution script resolves conflicts", async (t) => {
     const store = await newStoreWithConflicts(t);
     const merge = "if (hasTombstone) return resolveToTombstone; return { name: docs.map(d => d.name).sort().join(' and '), '@metadata': docs[0]['@metadata'] };";
+    // The last argument is resolveToLatest.
     const solver = new client.ModifyConflictSolverOperation(store.database, { Users: { script: merge } }, true);
     const result = await store.maintenance.server.send(solver);
     assert.equal(result.solver.resolveToLatest, true);
+    // Conflicts are resolved in the background, so load retries until the document has none.
     const load = async (id) => {
       for (;;) {
         try {

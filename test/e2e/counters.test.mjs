@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 import { within } from "./server.mjs";
 
-// Valid counter names of kinds that have caused bugs before.
+// NAMES are valid counter names of kinds that are prone to bugs: with characters that need escaping
+// in a URL, outside ASCII, or very long.
 const NAMES = ["likes", "Down Votes", "a/b/c", "100% & more?", "été", "счётчик", "数", "👍", "x".repeat(500)];
 
 forEachClient((client, newStore) => {
@@ -44,19 +45,20 @@ forEachClient((client, newStore) => {
     assert.equal(await store.openSession().countersFor("users/1").get("likes"), 7, "a deleted counter must restart from zero");
   });
 
-  test("accepts every counter name that clients can send", async (t) => {
+  test("accepts counter names with special characters, and long names", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     await updateCounters(store, "users/1", (c) => NAMES.forEach((name, i) => c.increment(name, i)));
     assert.deepEqual(await counterValues(store, "users/1"), Object.fromEntries(NAMES.map((name, i) => [name, i])));
     for (const [i, name] of NAMES.entries()) assert.equal(await store.openSession().countersFor("users/1").get(name), i);
-    const many = await store.openSession().countersFor("users/1").get([...NAMES, "y".repeat(500), "z".repeat(500)]); // too long for a URL
-    assert.equal(many["x".repeat(500)], 8);
+    // Together these names are too long for a URL. The last two counters do not exist.
+    const many = await store.openSession().countersFor("users/1").get([...NAMES, "y".repeat(500), "z".repeat(500)]);
+    assert.equal(many["x".repeat(500)], 8); // its position in NAMES
     assert.ok(!("y".repeat(500) in many));
     assert.deepEqual([...(await metadata(store, "users/1"))["@counters"]].sort(), [...NAMES].sort());
   });
 
-  test("adding or removing a counter changes the document, but incrementing does not", async (t) => {
+  test("adding or removing a counter changes the document's change vector, but incrementing does not", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const vectors = [];
@@ -111,6 +113,9 @@ forEachClient((client, newStore) => {
   test("applies a batch of operations on several documents atomically", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}) });
+    // send sends one batch. documents maps each document ID to a list of operations [type, counter
+    // name, delta]. With replyWithAllNodesValues, each result also has counterValues: the amount
+    // that each node has contributed.
     const send = (documents, replyWithAllNodesValues) => {
       const batch = new client.CounterBatch();
       batch.replyWithAllNodesValues = replyWithAllNodesValues;
@@ -135,8 +140,9 @@ forEachClient((client, newStore) => {
     const get = (...args) => store.operations.send(new client.GetCountersOperation("users/1", ...args));
     assert.deepEqual((await get()).counters.map((c) => [c.counterName, c.totalValue]), [["likes", 6]]);
     assert.deepEqual((await get(["views", "LIKES"])).counters.map((c) => c && c.totalValue), [null, 6]);
-    assert.deepEqual(Object.values((await get("likes", true)).counters[0].counterValues), [6]);
+    assert.deepEqual(Object.values((await get("likes", true)).counters[0].counterValues), [6]); // true requests counterValues
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
+    // The statistic counts groups of counters, and a document with few counters has one group.
     assert.equal(stats.countOfCounterEntries, 2);
   });
 
@@ -144,6 +150,8 @@ forEachClient((client, newStore) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const path = `/databases/${store.database}/counters`;
+    // add writes the JSON by hand, because a JavaScript number cannot hold the largest 64-bit
+    // integer.
     const add = (delta) => rawRequest(store.urls[0], path, { method: "POST",
       body: `{"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"n","Delta":${delta}}]}]}` });
     const atMaximum = await add("9223372036854775807");
@@ -194,11 +202,14 @@ forEachClient((client, newStore) => {
     await updateCounters(store, "users/1", (c) => { c.increment("likes"); c.increment("views", 3); });
     await updateCounters(store, "users/2", (c) => c.increment("likes", 9));
     await updateCounters(store, "users/1", (c) => c.delete("likes"));
-    const sentinel = changes.forDocument("users/3"); // notifications are ordered, so this one arrives last
+    // Notifications arrive in order. Once the notification for this document has arrived, so have
+    // all those for the counters.
+    const sentinel = changes.forDocument("users/3");
     const sentinelArrived = new Promise((resolve) => { sentinel.on("data", resolve); });
     await within(5000, "the confirmation", sentinel.ensureSubscribedNow());
     await save(store, { "users/3": new User({}) });
     await within(5000, "the last change", sentinelArrived);
+    // The first increment of a counter creates it, and is reported as Put.
     const want = ["Put users/1 likes 1", "Increment users/1 likes 2", "Put users/1 views 3", "Put users/2 likes 9", "Delete users/1 likes 0"];
     assert.deepEqual(all, want);
     assert.deepEqual(likes, want.filter((c) => c.includes("likes")));

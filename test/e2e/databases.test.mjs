@@ -57,7 +57,7 @@ forEachClient((client, newStore) => {
     assert.equal(await two.openSession().load("users/1"), null);
   });
 
-  test("counts documents", async (t) => {
+  test("reports the statistics of a database and of its collections", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}), "others/1": { name: "plain", "@metadata": { "@collection": "Others" } } });
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
@@ -96,13 +96,15 @@ forEachClient((client, newStore) => {
     for (const line of order.Lines) assert.equal((await session.load(line.Product)).Name, line.ProductName);
     assert.equal(session.advanced.numberOfRequests, requests);
 
+    // The client derives the ID prefix companies/ from the class name, and gets the number from the
+    // server. The @hilo documents of the sample data record which numbers are already in use.
     class Company { constructor(name) { this.Name = name; } }
-    const next = new Company("New");
-    await session.store(next);
+    const newCompany = new Company("New");
+    await session.store(newCompany);
     await session.saveChanges();
-    assert.ok(Number(/^companies\/(\d+)-A$/.exec(next.id)[1]) > 91, `${next.id} must not collide with a sample company`);
+    assert.ok(Number(/^companies\/(\d+)-A$/.exec(newCompany.id)[1]) > 91, `${newCompany.id} must not collide with a sample company`);
 
-    const second = await rawRequest(store.urls[0], path, { method: "POST" });
-    assert.ok(second.status >= 400, "sample data must be rejected for a non-empty database");
+    const secondResponse = await rawRequest(store.urls[0], path, { method: "POST" });
+    assert.ok(secondResponse.status >= 400, "sample data must be rejected for a non-empty database");
   });
 });

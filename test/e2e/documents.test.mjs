@@ -12,6 +12,8 @@ forEachClient((client, newStore) => {
     const writer = store.openSession();
     await writer.store(user);
     await writer.saveChanges();
+    // The number comes from a range that the client has reserved on the server, and A is the tag of
+    // the node that issued the range.
     assert.equal(user.id, "users/1-A");
 
     const reader = store.openSession();
@@ -21,6 +23,7 @@ forEachClient((client, newStore) => {
     assert.deepEqual(loaded.nested, { deep: [{ x: 1.5 }] });
     const metadata = reader.advanced.getMetadataFor(loaded);
     assert.equal(metadata["@collection"], "Users");
+    // A change vector entry is <node tag>:<etag>-<database ID>.
     assert.match(reader.advanced.getChangeVectorFor(loaded), /^A:\d+-[\w+/]{22}$/);
     assert.ok(Math.abs(Date.now() - reader.advanced.getLastModifiedFor(loaded).getTime()) < 60_000);
   });
@@ -116,17 +119,17 @@ forEachClient((client, newStore) => {
   test("optimistic concurrency rejects creating an existing document and deleting a changed one", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
-    const create = store.openSession();
-    create.advanced.useOptimisticConcurrency = true;
-    await create.store(new User({ name: "other" }), "users/1");
-    await assert.rejects(create.saveChanges(), { name: "ConcurrencyException" });
+    const createSession = store.openSession();
+    createSession.advanced.useOptimisticConcurrency = true;
+    await createSession.store(new User({ name: "other" }), "users/1");
+    await assert.rejects(createSession.saveChanges(), { name: "ConcurrencyException" });
 
-    const remove = store.openSession();
-    remove.advanced.useOptimisticConcurrency = true;
-    const loaded = await remove.load("users/1");
+    const deleteSession = store.openSession();
+    deleteSession.advanced.useOptimisticConcurrency = true;
+    const loaded = await deleteSession.load("users/1");
     await save(store, { "users/1": new User({ name: "newer" }) });
-    await remove.delete(loaded);
-    await assert.rejects(remove.saveChanges(), { name: "ConcurrencyException" });
+    await deleteSession.delete(loaded);
+    await assert.rejects(deleteSession.saveChanges(), { name: "ConcurrencyException" });
     assert.equal((await store.openSession().load("users/1")).name, "newer");
   });
 
@@ -151,6 +154,7 @@ forEachClient((client, newStore) => {
     await session.store(a, "users/");
     await session.store(b, "users/");
     await session.saveChanges();
+    // The server appends a number of 19 digits and its node tag.
     assert.match(a.id, /^users\/\d{19}-A$/);
     assert.match(b.id, /^users\/\d{19}-A$/);
     assert.notEqual(a.id, b.id);
@@ -175,6 +179,8 @@ forEachClient((client, newStore) => {
     for (const name of ["Abc", "Aaa", "Ala", "Afa", "Bbb"]) all[`users/${name}`] = new User({ name });
     all["others/1"] = new User({ name: "other" });
     await save(store, all);
+    // matches and exclude are patterns for the part of the ID after the prefix. "*" matches any
+    // text, "?" matches one character, and "|" separates alternatives.
     const check = async (options, want) => {
       const found = await store.openSession().advanced.loadStartingWith("users/", options);
       assert.deepEqual(found.map((u) => u.name), want, JSON.stringify(options));
@@ -205,7 +211,7 @@ forEachClient((client, newStore) => {
     assert.equal(session.advanced.numberOfRequests, 1);
   });
 
-  test("the client's cache is used until the document changes", async (t) => {
+  test("a cached document is not returned after it changes, and an unchanged document gets status 304", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     assert.equal((await store.openSession().load("users/1")).name, "Ada");
@@ -270,7 +276,7 @@ forEachClient((client, newStore) => {
     assert.deepEqual(JSON.parse(JSON.stringify(found.Depth)), { a: [1, null] });
   });
 
-  test("reports the position of a JSON syntax error", async (t) => {
+  test("rejects invalid JSON, and reports the line, the duplicate property or the nesting limit", async (t) => {
     const store = await newStore(t);
     const check = async (body, want) => {
       const response = await rawRequest(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`, { method: "PUT", body });
@@ -281,7 +287,7 @@ forEachClient((client, newStore) => {
     await check(`{"a": 1,, "b": 2}`, /line 1/i);
     await check(`{"a": 1, "a": 2}`, /"?a"?/);
     await check(`{"a": 1} x`, /line 1/i);
-    await check("[".repeat(200) + "]".repeat(200), /128/);
+    await check("[".repeat(200) + "]".repeat(200), /128/); // the maximum depth of nesting
     assert.equal((await rawRequest(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`)).status, 404);
   });
 });

@@ -1,4 +1,7 @@
-// Forms a cluster as the clients' own test drivers do: with scripts for the administrator's console.
+// Forms a cluster as the test drivers of the official clients (the harnesses of their own test
+// suites) do: with scripts for the admin console. The scripts call the internals of RavenDB.
+// Rookery does not run them, but recognizes each statement and emulates its effect; see
+// internal/server/api/clusterapi/console.go.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,14 +11,15 @@ import { Server, within } from "./server.mjs";
 
 const CLUSTER_TIMEOUT_MS = 10_000; // the drivers allow 40 s for a whole test
 
-// runScript runs an admin console script on one node, bypassing the client's topology.
+// runScript sends an admin console script directly to the node at url, and returns its result. It
+// uses no client, because a client would choose the node itself.
 async function runScript(url, text) {
   const { status, json, text: body } = await rawRequest(url, "/admin/console?serverScript=true", { method: "POST", body: { Script: text } });
   assert.equal(status, 200, body);
   return json.Result;
 }
 
-// formCluster starts n nodes; the first one adds the others.
+// formCluster starts n nodes with the tags A, B and so on, and makes the first node add the others.
 async function formCluster(t, n) {
   const nodes = await Promise.all(Array.from({ length: n }, () => Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=3000"])));
   const tags = nodes.map((_, i) => String.fromCharCode(65 + i));
@@ -30,7 +34,8 @@ async function formCluster(t, n) {
   return nodes;
 }
 
-// createDatabase creates a database on n nodes, and waits until each of them knows it.
+// createDatabase creates a database with a replica on each of the nodes, and waits until each node
+// has applied that command.
 async function createDatabase(t, client, nodes, databaseName) {
   const { maintenance } = openStore(t, client, nodes[0].url, databaseName);
   const { raftCommandIndex } = await maintenance.server.send(new client.CreateDatabaseOperation({ databaseName }, nodes.length));
@@ -50,16 +55,19 @@ forEachClient((client) => {
       assert.equal((await store.openSession().load(`users/${i}`)).name, `by ${i}`);
     }
     for (const { url } of nodes) {
+      // Poll until replication has brought the documents of all nodes.
       while ((await rawRequest(url, "/databases/Shop/stats")).json.CountOfDocuments < nodes.length);
     }
   });
 
-  test("an identity advances only once when the preferred node stops responding", async (t) => {
+  test("an identity advances only once when the client fails over; server.Dispose() stops a node", async (t) => {
     const nodes = await formCluster(t, 3);
     await createDatabase(t, client, nodes, "Shop");
     const store = openStore(t, client, nodes[0].url, "Shop");
     const next = () => store.maintenance.send(new client.NextIdentityForOperation("users|"));
     assert.equal(await next(), 1);
+    // This script makes node A, which the client prefers, reject all further requests and give up
+    // its leadership.
     await runScript(nodes[0].url, "server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false; "
       + "var leader = server.ServerStore.Engine.CurrentLeader; if (leader) leader.StepDown();");
     assert.equal(await within(CLUSTER_TIMEOUT_MS, "the next identity", next()), 2);

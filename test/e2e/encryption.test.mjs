@@ -9,8 +9,11 @@ import { test } from "node:test";
 import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, tempDir } from "./server.mjs";
 
-// The test server has no TLS, and the test machine may not allow locking memory.
+// By default, encryption requires TLS, and that memory can be locked so that it is not swapped out.
+// ALLOW_ENCRYPTION_ARGS lifts both requirements, because the test server has no TLS, and the test
+// machine may not allow locking memory.
 const ALLOW_ENCRYPTION_ARGS = ["--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"];
+// MARKER is the secret text that must not appear in any file.
 const MARKER = "Clark Kent is Superman";
 
 // filesContaining returns the names of the files under dir that contain text.
@@ -21,7 +24,7 @@ function filesContaining(dir, text) {
 }
 
 forEachClient((client) => {
-  test("creates an encrypted database, writes, restarts, reads", async (t) => {
+  test("an encrypted database leaves no plaintext on disk, and is readable after restarts", async (t) => {
     const dir = tempDir(t);
     let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOW_ENCRYPTION_ARGS]);
     let store = openStore(t, client, server.url, "Secret");
@@ -31,7 +34,9 @@ forEachClient((client) => {
     assert.equal(record.encrypted, true);
     await save(store, { "users/1": new User({ name: MARKER }), "users/2": new User({ name: MARKER, friend: "users/1" }) });
     await save(openStore(t, client, server.url, "Plain"), { "users/1": new User({ name: "everybody may know" }) });
-    const clusterSession = store.openSession({ transactionMode: "ClusterWide" }); // its writes go through the Raft log
+    // Cluster-wide writes and identities are also stored outside the database, in the Raft log, so
+    // they could leak there.
+    const clusterSession = store.openSession({ transactionMode: "ClusterWide" });
     await clusterSession.store(new User({ name: MARKER }), `secrets/${MARKER}`);
     clusterSession.advanced.clusterTransaction.createCompareExchangeValue(MARKER, MARKER);
     await clusterSession.saveChanges();
@@ -42,7 +47,7 @@ forEachClient((client) => {
       assert.deepEqual(await server[stop](), { code: 0, signal: null }, server.output);
       assert.deepEqual(filesContaining(dir, MARKER), [], "plaintext was found on disk");
       assert.ok(filesContaining(dir, "everybody may know").length > 0, "the search must find the unencrypted database's text");
-      server = await Server.start(t, [`--DataDir=${dir}`]); // an existing database opens without the setting
+      server = await Server.start(t, [`--DataDir=${dir}`]); // an existing database opens without ALLOW_ENCRYPTION_ARGS
       store = openStore(t, client, server.url, "Secret");
       const session = store.openSession();
       assert.equal((await session.load("users/1")).name, MARKER);
@@ -54,7 +59,7 @@ forEachClient((client) => {
     }
   });
 
-  test("a wrong master key fails only the encrypted database", async (t) => {
+  test("a master key that is wrong fails only the encrypted database, and one that other users can read is refused", async (t) => {
     const dir = tempDir(t);
     let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOW_ENCRYPTION_ARGS]);
     const admin = openStore(t, client, server.url, "Plain");
@@ -64,9 +69,9 @@ forEachClient((client) => {
     await save(openStore(t, client, server.url, "Secret"), { "users/1": new User({ name: MARKER }) });
     await server.terminate();
 
-    const master = path.join(dir, "master.key");
-    renameSync(master, master + ".kept");
-    writeFileSync(master, Buffer.alloc(32, 7), { mode: 0o600 });
+    const masterKeyFile = path.join(dir, "master.key");
+    renameSync(masterKeyFile, masterKeyFile + ".kept");
+    writeFileSync(masterKeyFile, Buffer.alloc(32, 7), { mode: 0o600 });
     server = await Server.start(t, [`--DataDir=${dir}`]);
     assert.equal((await openStore(t, client, server.url, "Plain").openSession().load("users/1")).name, "Ada");
     await assert.rejects(openStore(t, client, server.url, "Secret").openSession().load("users/1"), /master key|AllTopologyNodesDown/);
@@ -75,13 +80,13 @@ forEachClient((client) => {
     assert.match(response.json.Message, /wrapped under master key/);
     await server.terminate();
 
-    renameSync(master + ".kept", master);
+    renameSync(masterKeyFile + ".kept", masterKeyFile);
     if (process.platform !== "win32") {
-      chmodSync(master, 0o644);
+      chmodSync(masterKeyFile, 0o644);
       server = await Server.start(t, [`--DataDir=${dir}`]);
       assert.match((await rawRequest(server.url, "/databases/Secret/stats")).json.Message, /chmod 600/);
       await server.terminate();
-      chmodSync(master, 0o600);
+      chmodSync(masterKeyFile, 0o600);
     }
     server = await Server.start(t, [`--DataDir=${dir}`]);
     assert.equal((await openStore(t, client, server.url, "Secret").openSession().load("users/1")).name, MARKER);

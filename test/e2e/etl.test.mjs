@@ -1,5 +1,6 @@
-// Tests for ETL tasks defined by the official clients. Tasks that target another database run; the
-// others point to a closed port.
+// Tests for ETL tasks defined by the official clients. Only the task whose destination is another
+// database delivers documents. The other tasks point to a closed port, so the test only manages
+// them and makes a dry run.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -12,6 +13,7 @@ import { Server } from "./server.mjs";
 
 const construct = (Class, properties) => Object.assign(new Class(), properties);
 
+// startServer starts a server whose tasks may connect to loopback addresses, and returns its URL.
 const startServer = async (t) => (await Server.start(t, ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"])).url;
 
 // until polls probe until it returns a truthy value, and returns that value. Only the suite's
@@ -24,6 +26,7 @@ async function until(t, probe) {
   }
 }
 
+// closedPort returns a port on which nothing listens.
 async function closedPort() {
   const listener = net.createServer().listen(0, "127.0.0.1");
   await once(listener, "listening");
@@ -43,6 +46,8 @@ forEachClient((client, newStore) => {
     const url = await startServer(t);
     const [source, copy] = [await newStore(t, url), await newStore(t, url)];
     const send = (operation) => source.maintenance.send(operation);
+    // waitForName waits until a document of the copy has this name. With undefined, it waits until
+    // the document is gone.
     const waitForName = (id, name) => until(t, async () => (await copy.openSession().load(id))?.name === name);
     await save(source, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
     await send(new client.PutConnectionStringOperation(construct(client.RavenConnectionString, { name: "copy", database: copy.database, topologyDiscoveryUrls: [url] })));
@@ -55,11 +60,13 @@ forEachClient((client, newStore) => {
 
     transform.script = "this.name = this.name.toUpperCase(); loadToUsers(this);";
     const updated = await send(new client.UpdateEtlOperation(added.taskId, etl));
-    assert.ok(updated.taskId > added.taskId);
+    assert.ok(updated.taskId > added.taskId); // each update gives an ETL task a new ID
     await save(source, { "users/3": new User({ name: "Edsger" }) });
     await until(t, () => copy.openSession().load("users/3"));
     await waitForName("users/1", "Ada"); // a new script applies only to later writes
 
+    // A reset sends all documents again, now through the script, including the one that is removed
+    // from the copy here.
     await remove(copy, "users/3");
     await send(new client.ResetEtlOperation("etl", "users"));
     await waitForName("users/1", "ADA");
@@ -75,6 +82,9 @@ forEachClient((client, newStore) => {
     const [store, port] = [await newStore(t, await startServer(t)), await closedPort()];
     const send = (operation) => store.maintenance.send(operation);
     await save(store, { "users/1": new User({ name: "Ada" }) });
+    // Each row has the task type, the name of the configuration class and its properties, and the
+    // name of the connection string class and its properties. Every secret is "hunter2", which must
+    // not appear in the statistics or in a dry run.
     const kinds = [
       ["SqlEtl", "SqlEtlConfiguration", { sqlTables: [{ tableName: "Users", documentIdColumn: "Id", insertOnlyMode: false }] },
         "SqlConnectionString", { factoryName: "System.Data.SqlClient", connectionString: `Data Source=127.0.0.1,${port};User ID=etl;Password=hunter2;Initial Catalog=dw` }],
@@ -87,11 +97,11 @@ forEachClient((client, newStore) => {
       ["QueueEtl", "QueueEtlConfiguration", { brokerType: "RabbitMq" },
         "QueueConnectionString", { brokerType: "RabbitMq", rabbitMqConnectionSettings: { connectionString: `amqp://etl:hunter2@127.0.0.1:${port}/` } }],
     ];
-    for (const [type, Configuration, options, ConnectionString, destination] of kinds) {
-      await send(new client.PutConnectionStringOperation(construct(client[ConnectionString], { name: "to", ...destination })));
+    for (const [type, configurationClass, options, connectionStringClass, destination] of kinds) {
+      await send(new client.PutConnectionStringOperation(construct(client[connectionStringClass], { name: "to", ...destination })));
       const script = type === "OlapEtl" ? "loadToUsers(noPartition(), { name: this.name })" : "loadToUsers({ name: this.name })";
       const transforms = [construct(client.Transformation, { name: "users", collections: ["Users"], script })];
-      const etl = construct(client[Configuration], { name: "etl", connectionStringName: "to", transforms, ...options });
+      const etl = construct(client[configurationClass], { name: "etl", connectionStringName: "to", transforms, ...options });
       const added = await send(new client.AddEtlOperation(etl));
       const { taskId } = await send(new client.UpdateEtlOperation(added.taskId, etl));
       await send(new client.ResetEtlOperation("etl", "users"));

@@ -1,12 +1,13 @@
-// Tests for document expiration (@expires) and refresh (@refresh).
+// Tests for document expiration and refresh. A background job deletes a document at the time in its
+// metadata property @expires, and writes it again at the time in @refresh.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
-// until polls probe until it returns a truthy value, as a user would who waits for the next
-// background run.
+// until polls probe until it returns a truthy value, and returns that value. It fails after 20 s.
+// The tests use it to wait for the next run of a background job.
 async function until(what, probe) {
   const end = Date.now() + 20_000;
   for (;;) {
@@ -25,6 +26,7 @@ forEachClient((client, newStore) => {
     session.advanced.getMetadataFor(user)[key] = value;
     await session.saveChanges();
   };
+  // ago returns the time ms milliseconds ago. A negative ms gives a time in the future.
   const ago = (ms) => new Date(Date.now() - ms).toISOString();
 
   test("deletes expired documents, including those stored before expiration was enabled", async (t) => {
@@ -44,7 +46,7 @@ forEachClient((client, newStore) => {
     assert.equal(configured.json.DeleteFrequencyInSec, 1);
   });
 
-  test("refreshes documents once", async (t) => {
+  test("a refresh gives the document a new change vector, and removes @refresh", async (t) => {
     const store = await newStore(t);
     await store.maintenance.send(new client.ConfigureRefreshOperation({ disabled: false, refreshFrequencyInSec: 1 }));
     await storeWithMetadata(store, "users/1", "@refresh", ago(-1500));

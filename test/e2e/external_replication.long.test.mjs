@@ -1,5 +1,6 @@
-// Slow tests for replication between clusters: they wait for a reconnect, or for a secured server
-// to generate its keys.
+// Slow tests for replication between clusters, for which two databases of one server stand in. The
+// tests wait for a reconnect, or for a secured server to generate its keys. A sink connects to a
+// hub, which never connects to the sink.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -20,14 +21,18 @@ forEachClient((client, newStore) => {
     const { url } = await Server.start(t, ["--RunInMemory=true", ...LOOPBACK_ONLY_ARGS]);
     return [await newStore(t, url), await newStore(t, url)];
   };
-  const waitForSinkError = (store, part) => until(`the sink reports ${part}`, async () =>
-    (await store.maintenance.send(new client.GetOngoingTaskInfoOperation("sink", "PullReplicationAsSink"))).error?.includes(part));
+  // waitForSinkError waits until the task named "sink" reports an error that contains text.
+  const waitForSinkError = (store, text) => until(`the sink reports ${text}`, async () =>
+    (await store.maintenance.send(new client.GetOngoingTaskInfoOperation("sink", "PullReplicationAsSink"))).error?.includes(text));
 
   test("a conflict remains if the destination does not resolve conflicts", async (t) => {
     const [source, copy] = await newStorePair(t);
+    // The destination gets no resolution scripts, and resolveToLatest is turned off.
     await copy.maintenance.server.send(new client.ModifyConflictSolverOperation(copy.database, {}, false));
     await save(source, { "users/1": user("Ada") });
     await save(copy, { "users/1": user("Eve") });
+    // Documents are replicated in the order of their writes, so users/1 has arrived once the marker
+    // has.
     await save(source, { marker: user("") });
     await putConnectionString(client, source, "copy", copy);
     await source.maintenance.send(new client.UpdateExternalReplicationOperation({ connectionStringName: "copy" }));
@@ -40,6 +45,7 @@ forEachClient((client, newStore) => {
     const putHub = (options) => hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", ...options }));
     const { taskId } = await putHub();
     await putConnectionString(client, sink, "hub", hub);
+    // hubDefinitionName is the older name of hubName.
     await sink.maintenance.send(new client.UpdatePullReplicationAsSinkOperation({ name: "sink", connectionStringName: "hub", hubDefinitionName: "stores" }));
     await save(hub, { "users/1": user("Ada") });
     await waitForDocument(sink, "users/1");
@@ -47,6 +53,7 @@ forEachClient((client, newStore) => {
     await putHub({ taskId, disabled: true });
     await save(hub, { "users/2": user("Eve") });
     await waitForSinkError(sink, "is disabled");
+    // Enable the hub again, with a delay of one day: the sink reconnects, but does not get users/2.
     await putHub({ taskId, delayReplicationFor: "1.00:00:00" });
     await until("the sink has reconnected", async () => (await hub.maintenance.send(new client.GetPullReplicationHubTasksInfoOperation(taskId))).ongoingTasks.length);
     assert.equal(await load(sink, "users/2"), null);
@@ -58,13 +65,13 @@ forEachClient((client, newStore) => {
   });
 
   test("a server-wide task is in every database record except the excluded one", async (t) => {
-    const [one, other] = await newStorePair(t);
-    const send = (operation) => one.maintenance.server.send(operation);
+    const [included, excluded] = await newStorePair(t);
+    const send = (operation) => included.maintenance.server.send(operation);
     const { name } = await send(new client.PutServerWideExternalReplicationOperation({
-      disabled: true, delayReplicationFor: "00:03:00", topologyDiscoveryUrls: one.urls, excludedDatabases: [other.database],
+      disabled: true, delayReplicationFor: "00:03:00", topologyDiscoveryUrls: included.urls, excludedDatabases: [excluded.database],
     }));
     assert.equal((await send(new client.GetServerWideExternalReplicationOperation(name))).delayReplicationFor, "00:03:00");
-    const counts = () => Promise.all([one, other].map(async ({ database }) => (await send(new client.GetDatabaseRecordOperation(database))).externalReplications?.length ?? 0));
+    const counts = () => Promise.all([included, excluded].map(async ({ database }) => (await send(new client.GetDatabaseRecordOperation(database))).externalReplications?.length ?? 0));
     assert.deepEqual(await counts(), [1, 0]);
     await send(new client.DeleteServerWideTaskOperation(name, "Replication"));
     assert.deepEqual(await counts(), [0, 0]);
@@ -74,16 +81,18 @@ forEachClient((client, newStore) => {
     const dir = tempDir(t);
     const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`, ...LOOPBACK_ONLY_ARGS], { startMs: 60_000 });
     const pfx = readFileSync(path.join(dir, "certificates/admin.pfx"));
-    const open = async (databaseName) => {
+    const createAndOpen = async (databaseName) => {
       const store = new client.DocumentStore(url, databaseName, { type: "pfx", certificate: pfx, password: "" });
       t.after(() => store.dispose());
       await store.initialize().maintenance.server.send(new client.CreateDatabaseOperation({ databaseName }));
       return store;
     };
-    const [hub, sink] = [await open("Hub"), await open("Sink")];
+    const [hub, sink] = [await createAndOpen("Hub"), await createAndOpen("Sink")];
     const certificate = await json(await new Promise((resolve, reject) => {
       https.request(`${url}/databases/Hub/admin/pull-replication/generate-certificate`, { method: "POST", pfx, agent: false }, resolve).on("error", reject).end();
     }));
+    // An access registers a sink's certificate with the hub, together with the IDs that may be
+    // replicated in each direction.
     const access = { name: "one", certificateBase64: certificate.PublicKey, allowedHubToSinkPaths: ["products/*"], allowedSinkToHubPaths: ["orders/*"] };
     await assert.rejects(() => hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access)), /has no hub/);
     await hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", mode: "HubToSink,SinkToHub", withFiltering: true }));
@@ -91,6 +100,8 @@ forEachClient((client, newStore) => {
     const [listed] = await hub.maintenance.send(new client.GetReplicationHubAccessOperation("stores"));
     assert.deepEqual([listed.thumbprint, listed.allowedSinkToHubPaths], [certificate.Thumbprint, ["orders/*"]]);
 
+    // On each side, the first document is outside the allowed paths. It has been skipped once the
+    // second document has arrived.
     await save(hub, { "salaries/1": user("hub"), "products/1": user("hub") });
     await save(sink, { "products/2": user("sink"), "orders/1": user("sink") });
     await putConnectionString(client, sink, "hub", hub);

@@ -9,9 +9,10 @@ import { forEachClient, Order, save, User } from "./clients.mjs";
 import { within } from "./server.mjs";
 
 forEachClient((client, newStore) => {
-  // queryFields returns the given fields of all results of an index, ordered by the first field.
-  const queryFields = async (store, index, ...fields) => {
-    const query = store.openSession().query({ indexName: new index().getIndexName() }).waitForNonStaleResults(20_000);
+  // queryFields returns the given fields of all results of the index that IndexClass defines, as
+  // one array for each result, ordered by the first field.
+  const queryFields = async (store, IndexClass, ...fields) => {
+    const query = store.openSession().query({ indexName: new IndexClass().getIndexName() }).waitForNonStaleResults(20_000);
     const found = await query.selectFields(fields, User).orderBy(fields[0]).all();
     return found.map((row) => fields.map((f) => row[f]));
   };
@@ -62,6 +63,8 @@ forEachClient((client, newStore) => {
   test("indexes time series", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
+    // append adds an entry at an hour counted from the start of March 8, 2024. Hour 30 is 06:00 on
+    // March 9.
     const append = async (hour, value, tag) => {
       const session = store.openSession();
       session.timeSeriesFor("users/1", "HeartRate").append(new Date(Date.UTC(2024, 2, 8, hour)), value, tag);
@@ -101,11 +104,11 @@ forEachClient((client, newStore) => {
   test("indexes compare-exchange values", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada", city: "cities/1" }), "users/2": new User({ name: "Bo", city: "cities/2" }) });
-    let index = 0;
+    let valueIndex = 0; // the version of the compare-exchange value, which each change must pass
     const put = async (value) => {
-      const result = await store.operations.send(new client.PutCompareExchangeValueOperation("cities/1", value, index));
+      const result = await store.operations.send(new client.PutCompareExchangeValueOperation("cities/1", value, valueIndex));
       assert.ok(result.successful);
-      index = result.index;
+      valueIndex = result.index;
     };
     await put({ name: "Ulm" });
     class Cities extends client.AbstractJavaScriptIndexCreationTask {
@@ -118,6 +121,8 @@ forEachClient((client, newStore) => {
         });
       }
     }
+    // Texts indexes the same city as Cities, but is defined by C# source text. It has no default
+    // for a missing value.
     class Texts extends client.AbstractCsharpIndexCreationTask {
       constructor() {
         super();
@@ -136,7 +141,7 @@ forEachClient((client, newStore) => {
     await put({ name: "Graz" });
     assert.deepEqual(await namesFromBothIndexes("Ulm"), [[], []]);
     assert.deepEqual(await namesFromBothIndexes("Graz"), [["Ada"], ["Ada"]]);
-    await store.operations.send(new client.DeleteCompareExchangeValueOperation("cities/1", index));
+    await store.operations.send(new client.DeleteCompareExchangeValueOperation("cities/1", valueIndex));
     assert.deepEqual(await namesFromBothIndexes("Graz"), [[], []]);
     assert.deepEqual((await names("Cities", "nowhere")).sort(), ["Ada", "Bo"]);
   });
@@ -154,11 +159,14 @@ forEachClient((client, newStore) => {
       }
     }
     await new Days().execute(store);
-    const totals = async (month) => {
+    // The index writes a document for each day, and a reference document for each month, whose
+    // ReduceOutputs lists the IDs of the month's days. totals returns the sorted totals of those
+    // days, or null if the reference document does not exist.
+    const totals = async (referenceId) => {
       const session = store.openSession();
-      const list = await session.include("ReduceOutputs").load(month);
-      if (!list) return null;
-      const days = Object.values(await session.load(list.ReduceOutputs));
+      const reference = await session.include("ReduceOutputs").load(referenceId);
+      if (!reference) return null;
+      const days = Object.values(await session.load(reference.ReduceOutputs));
       return days.map((d) => d.total).sort();
     };
     // Output documents are written shortly after the reduce results, so the only way to wait for

@@ -26,7 +26,9 @@ async function startServer(t) {
   return { server, put, debug: (route) => rawRequest(server.url, `/databases/shop/debug/${route}`) };
 }
 
-// watch opens the live feed and collects its events.
+// watch opens the live feed, a WebSocket, and returns { socket, events, closed }. After it has
+// added the events of a message to events, it emits "seen" on the socket, so that a test can wait
+// for more.
 async function watch(t, server, options) {
   const socket = new WebSocket(`${server.url.replace("http", "ws")}/databases/shop/debug/io-metrics/live`, options);
   t.after(() => socket.terminate());
@@ -41,17 +43,19 @@ async function watch(t, server, options) {
 
 const filterByType = (events, type) => events.filter((e) => e.Type === type);
 
-test("reports metrics, batches, transactions and hints for a known workload", async (t) => {
+test("reports the journal writes, transactions and commands of ten puts, and serves the other debug routes", async (t) => {
   const { put, debug } = await startServer(t);
   for (let i = 0; i < 10; i++) await put(`a/${i}`);
+  // Each put is one commit, which writes one block of 4 KiB to the journal of the storage
+  // environment "documents".
   const [env] = (await debug("io-metrics")).json.Environments;
   const writes = env.Totals.find((total) => total.Type === "JournalWrite");
   assert.equal(env.Name, "documents");
   assert.equal(writes.Count, 10);
   assert.equal(writes.Size, 10 * 4096);
-  const listed = env.Files.flatMap((file) => filterByType(file.Recent, "JournalWrite"));
-  assert.equal(listed.length, 10);
-  for (const event of listed) assert.ok(event.Duration > 0 && Date.parse(event.Start) > Date.now() - 60_000, JSON.stringify(event));
+  const recentWrites = env.Files.flatMap((file) => filterByType(file.Recent, "JournalWrite"));
+  assert.equal(recentWrites.length, 10);
+  for (const event of recentWrites) assert.ok(event.Duration > 0 && Date.parse(event.Start) > Date.now() - 60_000, JSON.stringify(event));
   const perf = (await debug("perf-metrics")).json;
   assert.equal(perf.Transactions.Count, 10);
   assert.equal(perf.Batches.Commands, 10);
@@ -77,10 +81,10 @@ test("the feed rejects a page from another origin", async (t) => {
   const foreign = new WebSocket(`${server.url.replace("http", "ws")}/databases/shop/debug/io-metrics/live`, { origin: "http://evil.example" });
   const [error] = await within(5000, "the refusal", once(foreign, "error"));
   assert.match(error.message, /403/);
-  await watch(t, server, { origin: server.url });
+  await watch(t, server, { origin: server.url }); // the server's own origin is accepted
 });
 
-test("a recording is drawn from a file, from standard input and from the server", async (t) => {
+test("inspect io draws the timeline of I/O events from a file, from standard input and from the server", async (t) => {
   const { server, put, debug } = await startServer(t);
   for (let i = 0; i < 5; i++) await put(`a/${i}`);
   const recording = (await debug("io-metrics?format=file")).text;
@@ -93,6 +97,7 @@ test("a recording is drawn from a file, from standard input and from the server"
   const drawn = inspect([file]);
   assert.equal(drawn.status, 0, drawn.stderr);
   assert.match(drawn.stdout, /^database shop on node A/);
+  // By default, the timeline is 100 characters wide.
   assert.match(drawn.stdout, /^ {2}journal \|.{100}\|$/m);
   assert.match(drawn.stdout, /^ {2}JournalWrite +5 +20\.0 KiB/m);
   assert.deepEqual(inspect(["-"], recording), drawn);
@@ -100,5 +105,6 @@ test("a recording is drawn from a file, from standard input and from the server"
   const truncated = inspect(["-"], recording.slice(0, -20));
   assert.equal(truncated.status, 2, "an invalid file must be a usage error");
   assert.match(truncated.stderr, /line \d+/);
+  // A missing file is not a usage error, so the exit code is 1 instead of 2.
   assert.equal(inspect([path.join(tempDir(t), "none")]).status, 1);
 });

@@ -8,7 +8,8 @@ import { Server, tempDir } from "./server.mjs";
 
 const TIMEOUT_MS = 60_000;
 
-// until polls condition until it returns a truthy value, and throws after TIMEOUT_MS.
+// until polls condition until it returns a truthy value, and throws after TIMEOUT_MS. The argument
+// what describes the condition in the error message.
 export async function until(what, condition) {
   const deadline = Date.now() + TIMEOUT_MS;
   while (!await condition()) {
@@ -17,11 +18,13 @@ export async function until(what, condition) {
   }
 }
 
-// startCluster starts the voting nodes A, B and C. After node.kill, node.start restarts a node with
-// the same URL and data.
+// startCluster starts the voting nodes A, B and C with the extra arguments args, and returns { tag,
+// url, kill, start } for each. After kill, start restarts a node with the same URL and data.
 export async function startCluster(t, args = []) {
   const nodes = [];
-  t.after(() => Promise.all(nodes.map((node) => node.kill()))); // before their directories are removed
+  // This hook is registered first, so that the nodes are killed before their directories are
+  // removed.
+  t.after(() => Promise.all(nodes.map((node) => node.kill())));
   for (const tag of ["A", "B", "C"]) {
     const url = `http://127.0.0.1:${await freePort()}`;
     const nodeArgs = [`--ServerUrl=${url}`, `--DataDir=${tempDir(t)}`, ...args, ...(nodes.length > 0 ? ["--join", nodes[0].url] : [])];

@@ -1,5 +1,6 @@
-// Tests for connection strings and ongoing tasks defined by the official clients. The tasks are
-// disabled or point to the server itself, which the default outgoing policy rejects.
+// Tests for connection strings and ongoing tasks (ETL, and replication with other clusters) defined
+// by the official clients. No task transfers data: the destination is the server itself, and by
+// default a server refuses to connect to loopback addresses.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,7 +10,7 @@ import { forEachClient } from "./clients.mjs";
 const construct = (Class, properties) => Object.assign(new Class(), properties);
 
 forEachClient((client, newStore) => {
-  test("connection strings are returned with masked secrets, and keep them when saved again", async (t) => {
+  test("connection strings are returned with masked secrets, and keep the secrets when saved with the masks", async (t) => {
     const store = await newStore(t);
     const send = (operation) => store.maintenance.send(operation);
     const all = [
@@ -23,10 +24,12 @@ forEachClient((client, newStore) => {
 
     const read = await send(new client.GetConnectionStringsOperation());
     assert.doesNotMatch(JSON.stringify(read), /hunter/);
-    assert.equal(Object.values(read.ravenConnectionStrings)[0].name, "to b/1"); // older clients change the case of keys
+    assert.equal(Object.values(read.ravenConnectionStrings)[0].name, "to b/1"); // not looked up by name, because older clients change the case of keys
     assert.equal(read.queueConnectionStrings.mq.rabbitMqConnectionSettings.connectionString, "amqps://u:***@mq.example.com/");
     const { dw } = read.sqlConnectionStrings;
     for (const connectionString of [dw, read.elasticSearchConnectionStrings.es, read.olapConnectionStrings.lake]) await send(new client.PutConnectionStringOperation(connectionString));
+    // A mask is rejected if the host has changed. Otherwise a user could have the stored secret
+    // sent to a server of their choice.
     dw.connectionString = dw.connectionString.replace("db.example", "other.example");
     await assert.rejects(send(new client.PutConnectionStringOperation(dw)), /send the secret itself/);
 
@@ -45,13 +48,14 @@ forEachClient((client, newStore) => {
 
     const added = await send(new client.AddEtlOperation(etl));
     const updated = await send(new client.UpdateEtlOperation(added.taskId, etl));
-    assert.ok(updated.taskId > added.taskId);
+    assert.ok(updated.taskId > added.taskId); // each update gives an ETL task a new ID
     await assert.rejects(send(new client.UpdateEtlOperation(added.taskId, etl)), /does not exist/);
     const replication = await send(new client.UpdateExternalReplicationOperation({ name: "copy", database: "b", connectionStringName: "b" }));
     const hub = await send(new client.PutPullReplicationAsHubOperation("hub"));
 
     const record = await store.maintenance.server.send(new client.GetDatabaseRecordOperation(store.database));
     assert.deepEqual([record.ravenEtls[0].name, record.externalReplications[0].name, record.hubPullReplications[0].name], ["etl", "copy", "hub"]);
+    // Writing the database record back unchanged keeps the tasks.
     await store.maintenance.server.send(new client.UpdateDatabaseOperation(record, record.etag));
     await assert.rejects(send(new client.RemoveConnectionStringOperation(destination)), /is used by "etl", "copy"/);
 
@@ -59,7 +63,7 @@ forEachClient((client, newStore) => {
       const info = await send(new client.GetOngoingTaskInfoOperation(name, type));
       assert.deepEqual([info.taskId, info.taskType, info.taskState, info.responsibleNode.nodeTag], [taskId, type, "Enabled", "A"]);
       if (type === "RavenEtl") assert.deepEqual(info.configuration.transforms[0].collections, ["Users"]);
-      await send(new client.ToggleOngoingTaskStateOperation(taskId, type, true));
+      await send(new client.ToggleOngoingTaskStateOperation(taskId, type, true)); // true disables the task
       assert.equal((await send(new client.GetOngoingTaskInfoOperation(taskId, type))).taskState, "Disabled");
       assert.equal((await send(new client.DeleteOngoingTaskOperation(taskId, type))).taskId, taskId);
       await assert.rejects(send(new client.DeleteOngoingTaskOperation(taskId, type)), /does not exist/);

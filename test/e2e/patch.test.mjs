@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
 forEachClient((client, newStore) => {
+  // patchRequest returns a patch whose script can read the optional values as args.
   const patchRequest = (script, values) => Object.assign(client.PatchRequest.forScript(script), values && { values });
   const load = (store, id) => store.openSession().load(id);
 
@@ -44,21 +45,23 @@ forEachClient((client, newStore) => {
 
   test("addOrPatch and its variants create a missing document", async (t) => {
     const store = await newStore(t);
-    const run = async (act) => {
+    const inSession = async (act) => {
       const session = store.openSession();
       act(session.advanced);
       await session.saveChanges();
     };
+    // Each loop runs the same call twice: the first run creates the document, and the second
+    // patches it.
     for (const want of ["first", "second"]) {
-      await run((s) => s.addOrPatch("users/1", new User({ name: "first" }), "name", "second"));
+      await inSession((s) => s.addOrPatch("users/1", new User({ name: "first" }), "name", "second"));
       assert.equal((await load(store, "users/1")).name, want);
     }
     for (const want of [1, 4]) {
-      await run((s) => s.addOrIncrement("users/2", new User({ count: 1 }), "count", 3));
+      await inSession((s) => s.addOrIncrement("users/2", new User({ count: 1 }), "count", 3));
       assert.equal((await load(store, "users/2")).count, want);
     }
     for (const want of [["a"], ["a", "b"]]) {
-      await run((s) => s.addOrPatchArray("users/3", new User({ list: ["a"] }), "list", (list) => list.push("b")));
+      await inSession((s) => s.addOrPatchArray("users/3", new User({ list: ["a"] }), "list", (list) => list.push("b")));
       assert.deepEqual((await load(store, "users/3")).list, want);
     }
   });
@@ -66,6 +69,9 @@ forEachClient((client, newStore) => {
   test("a patch operation returns its status", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
+    // The arguments are those of PatchOperation: the document ID, the expected change vector, the
+    // patch, the patch for a missing document, and whether a wrong change vector skips the patch
+    // instead of failing it.
     const status = async (...args) => (await store.operations.send(new client.PatchOperation(...args))).status;
     for (const want of ["Patched", "NotModified"]) {
       const result = await store.operations.send(new client.PatchOperation("users/1", null, patchRequest("this.name = args.name", { name: "Eve" })), undefined, User);
@@ -85,14 +91,14 @@ forEachClient((client, newStore) => {
     const ids = ["users/1", "users/2", "users/3", "users/4"];
     await save(store, Object.fromEntries(ids.map((id) => [id, new User({ name: id })])));
     const names = () => Promise.all(ids.map(async (id) => (await load(store, id)).name));
-    const run = async (list) => {
+    const patchAll = async (targets) => {
       const session = store.openSession();
-      session.advanced.defer(new client.BatchPatchCommandData(patchRequest("this.name = args.name", { name: "x" }), null, ...list));
+      session.advanced.defer(new client.BatchPatchCommandData(patchRequest("this.name = args.name", { name: "x" }), null, ...targets));
       await session.saveChanges();
     };
-    await assert.rejects(run([{ id: ids[0], changeVector: "invalidCV" }, { id: ids[1], changeVector: null }]), { name: "ConcurrencyException" });
+    await assert.rejects(patchAll([{ id: ids[0], changeVector: "invalidCV" }, { id: ids[1], changeVector: null }]), { name: "ConcurrencyException" });
     assert.deepEqual(await names(), ids);
-    await run(ids);
+    await patchAll(ids);
     assert.deepEqual(await names(), ["x", "x", "x", "x"]);
   });
 

@@ -1,4 +1,5 @@
-// Tests for the server process: restarts that keep data, and every way to stop it.
+// Tests for the server process: restarts that keep data, and the ways to shut it down. The test
+// drivers are the harnesses with which the official clients' own test suites run a server.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -16,6 +17,8 @@ forEachClient((client, newStore) => {
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
     const session = store.openSession();
     const changeVector = session.advanced.getChangeVectorFor(await session.load("users/1"));
+    // The client generates the ID of this user from a range of numbers that the server hands out.
+    // After a restart, the server must not hand out the same range again.
     const generated = new User({ name: "generated" });
     await session.store(generated);
     await session.saveChanges();
@@ -35,7 +38,7 @@ forEachClient((client, newStore) => {
       assert.notEqual(newer.id, generated.id, "an ID must not be generated twice");
     }
     const stats = await store.maintenance.send(new client.GetCollectionStatisticsOperation());
-    assert.equal(stats.collections.Users, 5);
+    assert.equal(stats.collections.Users, 5); // three from the start, and one after each restart
   });
 });
 
@@ -56,7 +59,8 @@ test("keeps running when standard input is closed", async (t) => {
   assert.equal(server.child.exitCode, null);
 });
 
-test("exits when its parent process exits", async (t) => {
+test("exits when the process named by Testing.ParentProcessId exits", async (t) => {
+  // This process only idles until it is killed.
   const parent = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"]);
   t.after(() => parent.kill("SIGKILL"));
   const server = await Server.start(t, ["--RunInMemory=true"], { parent: parent.pid });

@@ -34,6 +34,7 @@ forEachClient((client, newStore) => {
       declare function total(o) { return o.lines.reduce((sum, line) => sum + line.price * line.count, 0); }
       from Orders as o load o.user as u
       select { who: u.name, city: u.address.city.toUpperCase(), total: total(o), big: total(o) > $least }`).addParameter("least", 5).all();
+    // Bob has no address. In a projection, that gives null instead of an error.
     assert.deepEqual(rows.map(({ who, city, total, big }) => ({ who, city, total, big })), [
       { who: "Ann", city: "PARIS", total: 11, big: true },
       { who: "Bob", city: null, total: 0, big: false },
@@ -60,6 +61,7 @@ forEachClient((client, newStore) => {
     const found = await session.query({ collection: "Users" }).filter((f) => f.greaterThan("age", 30)).statistics((s) => { stats = s; }).all();
     assert.deepEqual(found.map((u) => u.name), ["Ann"]);
     assert.equal(stats.scannedResults, 2);
+    // The second argument of filter limits the scan to one document, so it ends before Bob.
     const none = await session.query({ collection: "Users" }).filter((f) => f.equals("name", "Bob"), 1).statistics((s) => { stats = s; }).all();
     assert.deepEqual(none, []);
     assert.equal(stats.scannedResults, 1);
@@ -73,6 +75,7 @@ forEachClient((client, newStore) => {
     await store.operations.send(new client.PutCompareExchangeValueOperation("Ann", { vip: true }, 0));
 
     const session = store.openSession({ transactionMode: "ClusterWide" });
+    // "name" is a field. Its value in each user, "Ann" or "Bob", is the key of the included value.
     await session.query({ collection: "Users" }).include((b) => b.includeCompareExchangeValue("name")).all();
     let requests = session.advanced.numberOfRequests;
     const value = await session.advanced.clusterTransaction.getCompareExchangeValue("Ann");
@@ -94,6 +97,7 @@ forEachClient((client, newStore) => {
     const writer = store.openSession();
     const series = writer.timeSeriesFor("users/1", "HeartRate");
     const begin = Date.UTC(2024, 2, 1, 10);
+    // The values are 60 to 65, three in each hour. The odd values have the tag watches/a.
     for (let i = 0; i < 6; i++) series.append(new Date(begin + i * 20 * 60_000), 60 + i, i % 2 ? "watches/a" : "watches/b");
     await writer.saveChanges();
 
@@ -113,7 +117,7 @@ forEachClient((client, newStore) => {
     assert.equal(session.advanced.numberOfRequests, requests);
   });
 
-  test("projects, filters and includes the results of an index query", async (t) => {
+  test("projects, filters and includes the results of a query on an auto-index", async (t) => {
     const session = (await newSeededStore(t)).openSession();
     const names = await session.query({ collection: "Users" }).whereGreaterThan("age", 30).selectFields("name").all();
     assert.deepEqual(names, ["Ann"]);

@@ -25,7 +25,9 @@ forEachClient((client, newStore) => {
     assert.deepEqual(numbers(await session.query({ collection: "Users" }).all()), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     const everything = await session.advanced.rawQuery("from @all_docs").all();
     assert.ok(everything.length >= 12, `got ${everything.length}`);
-    assert.equal((await session.query({ collection: "@all_docs" }).all()).length, everything.length); // the client quotes the name
+    // Unlike the raw query above, the client puts @all_docs in quotes. It must still mean all
+    // documents.
+    assert.equal((await session.query({ collection: "@all_docs" }).all()).length, everything.length);
     assert.deepEqual(await session.advanced.rawQuery("from Nobody").all(), []);
   });
 
@@ -36,8 +38,8 @@ forEachClient((client, newStore) => {
     const several = session.advanced.rawQuery("from Users where id() in ($ids)").addParameter("ids", ["users/2", "users/5", "users/404"]);
     assert.deepEqual(numbers(await several.all()), [2, 5]);
     assert.deepEqual(numbers(await session.query({ collection: "Users" }).whereEquals("id()", "users/4").all()), [4]);
-    const other = session.advanced.rawQuery("from Orders where id() = 'users/3'");
-    assert.deepEqual(numbers(await other.all()), []);
+    const wrongCollection = session.advanced.rawQuery("from Orders where id() = 'users/3'");
+    assert.deepEqual(numbers(await wrongCollection.all()), []);
   });
 
   test("queries by ID prefix", async (t) => {
@@ -56,7 +58,7 @@ forEachClient((client, newStore) => {
       seen.push(...page.map((d) => d.n));
     }
     assert.deepEqual(seen.sort(), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    const limited = await session.advanced.rawQuery("from Users limit 2, 3").all();
+    const limited = await session.advanced.rawQuery("from Users limit 2, 3").all(); // skip 2, take 3
     assert.equal(limited.length, 3);
   });
 
@@ -68,7 +70,7 @@ forEachClient((client, newStore) => {
     assert.equal(session.advanced.numberOfRequests, requests);
   });
 
-  test("rejects a syntax error, and reports its position", async (t) => {
+  test("rejects a syntax error, and reports the misspelled word or its line", async (t) => {
     const session = (await newSeededStore(t)).openSession();
     await assert.rejects(session.advanced.rawQuery("from Users wher n = 3").all(), (err) => {
       assert.match(String(err.message), /wher|line 1/i);

@@ -1,4 +1,6 @@
-// Queue sinks, as the official client defines them. There is no broker, so the sink stays disabled.
+// Tests for queue sinks as the official client defines them. A queue sink is a task whose script
+// turns the messages of a broker into documents. The test has no broker, so the sink stays
+// disabled.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,15 +8,16 @@ import { test } from "node:test";
 import { forEachClient, rawRequest } from "./clients.mjs";
 
 forEachClient((client, newStore) => {
-  if (!client.AddQueueSinkOperation) return;
+  if (!client.AddQueueSinkOperation) return; // client 5 has no queue sinks
 
-  test("a queue sink is defined, tested, updated and deleted", async (t) => {
+  test("a queue sink is defined, dry-run, updated and deleted", async (t) => {
     const store = await newStore(t);
     const send = (operation) => store.maintenance.send(operation);
-    const broker = Object.assign(new client.QueueConnectionString(), { name: "events", brokerType: "Kafka", kafkaConnectionSettings: { bootstrapServers: "127.0.0.1:9092" } });
-    await send(new client.PutConnectionStringOperation(broker));
+    const connectionString = Object.assign(new client.QueueConnectionString(), { name: "events", brokerType: "Kafka", kafkaConnectionSettings: { bootstrapServers: "127.0.0.1:9092" } });
+    await send(new client.PutConnectionStringOperation(connectionString));
     const script = "this['@metadata']['@collection'] = 'Users'; put(this.Id, this)";
     const sink = { name: "in", brokerType: "Kafka", connectionStringName: "events", disabled: true, mentorName: "A", scripts: [{ name: "users", queues: ["users"], script }] };
+    // The name of a Kafka topic cannot contain a space.
     await assert.rejects(send(new client.AddQueueSinkOperation({ ...sink, scripts: [{ queues: ["no topic"], script }] })), /not a valid topic name/);
     const { taskId } = await send(new client.AddQueueSinkOperation(sink));
 

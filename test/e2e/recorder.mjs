@@ -16,7 +16,7 @@ import zlib from "node:zlib";
 // TRAFFIC_DIR is the directory for the records. If it is not set, nothing is recorded.
 export const TRAFFIC_DIR = process.env.ROOKERY_TRAFFIC;
 
-const BODY_BYTES_MAX = 1 << 20; // a longer body is marked as truncated
+const BODY_BYTES_MAX = 1 << 20; // a longer body is omitted, and marked as truncated
 const FILE_BYTES_MAX = 16 << 20; // per process; later traffic is forwarded but not recorded
 const DECODERS = { identity: (body) => body, gzip: zlib.gunzipSync, deflate: zlib.inflateSync, zstd: zlib.zstdDecompressSync };
 
@@ -29,6 +29,9 @@ export async function freePort() {
   return port;
 }
 
+// thread is the worker thread that runs all proxies of this process. The main thread sends it {
+// open: port } or { close: port }, where port is that of the server. The worker responds to open
+// with { port, proxyPort }.
 let thread;
 
 // record starts a proxy for the server on port, and returns the proxy's URL. The proxy stops when
@@ -70,22 +73,24 @@ function serve() {
 
 // listen forwards connections to the server on port, and returns a function that stops the proxy.
 function listen(port, writeRecord) {
-  const open = new Set();
+  const sockets = new Set();
   const proxy = net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     const server = net.connect({ port, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
     const recorder = new ConnectionRecorder(writeRecord);
     for (const [from, to, parser] of [[client, server, recorder.requests], [server, client, recorder.responses]]) {
-      open.add(from);
+      sockets.add(from);
       from.on("data", (bytes) => parser.write(bytes));
       from.pipe(to);
       from.on("error", () => to.destroy());
-      from.on("close", () => { parser.end(); open.delete(from); if (from.readableEnded) to.end(); else to.destroy(); });
+      // An orderly close is forwarded as such, so that the other side still gets the buffered
+      // bytes.
+      from.on("close", () => { parser.end(); sockets.delete(from); if (from.readableEnded) to.end(); else to.destroy(); });
     }
   });
   proxy.listen(0, "127.0.0.1", () => parentPort.postMessage({ port, proxyPort: proxy.address().port }));
   return () => {
     proxy.close();
-    for (const socket of open) socket.destroy();
+    for (const socket of sockets) socket.destroy();
   };
 }
 
@@ -96,11 +101,13 @@ class ConnectionRecorder {
     this.pending = []; // requests without a response
     this.requests = new MessageParser((message) => { this.pending.push(message); });
     this.responses = new MessageParser((message) => { message.request = this.pending[0]; }, (message) => {
-      if (message.status === 101) this.requests.upgraded = this.responses.upgraded = true; // a WebSocket, which the API description does not cover
-      if (message.status < 200) return;
+      // Status 101 turns the connection into a WebSocket. Parsing stops, because the API
+      // description does not cover WebSocket messages.
+      if (message.status === 101) this.requests.upgraded = this.responses.upgraded = true;
+      if (message.status < 200) return; // an informational response is not recorded
       const request = this.pending.shift();
       if (!request) return; // the server rejected a request that it could not parse
-      const [method, target] = request.start;
+      const [method, target] = request.startLine;
       writeRecord({
         Method: method, Target: target, Type: request.headers["content-type"] ?? "", Body: request.text(), BodyCut: request.truncated,
         Status: message.status, AnswerType: message.headers["content-type"] ?? "", Answer: message.text(), Cut: message.truncated,
@@ -152,12 +159,14 @@ class MessageParser {
   #readHeader() {
     const head = this.#readUntil("\r\n\r\n");
     if (head === null) return false;
-    const [start, ...lines] = head.split("\r\n");
-    const message = this.message = new Message(start.split(" "), lines);
+    const [startLine, ...lines] = head.split("\r\n");
+    const message = this.message = new Message(startLine.split(" "), lines);
     this.onStart(message);
     const { headers, status } = message;
-    const bodiless = status < 200 || status === 204 || status === 304 || message.request?.start[0] === "HEAD";
+    const bodiless = status < 200 || status === 204 || status === 304 || message.request?.startLine[0] === "HEAD";
     message.chunked = !bodiless && /chunked/i.test(headers["transfer-encoding"] ?? "");
+    // Without Content-Length, a response lasts until the connection closes, and a request, which
+    // has no status, has no body.
     if (!message.chunked && !bodiless) message.remaining = Number(headers["content-length"] ?? (status ? Infinity : 0));
     if (!message.chunked && message.remaining === 0) this.#finish();
     return true;
@@ -179,11 +188,17 @@ class MessageParser {
   }
 }
 
-// Message is a request or a response, with its body if that fits in BODY_BYTES_MAX.
+// Message is a request or a response, with its body if the body fits in BODY_BYTES_MAX.
+//
+// startLine holds the words of the first line, and status is undefined in a request. remaining is
+// the number of unread bytes of the body or, if the body is chunked, of the current chunk; it is
+// Infinity if the body ends with the connection. lastChunk is set once the empty chunk that ends a
+// chunked body has been read. bytes counts the body so far, and parts holds it. A response also
+// gets the property request, which is the request that it responds to.
 class Message {
-  constructor(start, lines) {
-    Object.assign(this, { start, headers: {}, remaining: 0, lastChunk: false, complete: false, truncated: false, bytes: 0, parts: [] });
-    this.status = start[0].startsWith("HTTP/") ? Number(start[1]) : undefined;
+  constructor(startLine, lines) {
+    Object.assign(this, { startLine, headers: {}, remaining: 0, lastChunk: false, complete: false, truncated: false, bytes: 0, parts: [] });
+    this.status = startLine[0].startsWith("HTTP/") ? Number(startLine[1]) : undefined;
     for (const line of lines) {
       const colon = line.indexOf(":");
       this.headers[line.slice(0, colon).toLowerCase()] = line.slice(colon + 1).trim();
@@ -213,4 +228,5 @@ class Message {
   }
 }
 
+// record loads this same file as the worker thread.
 if (!isMainThread && parentPort) serve();

@@ -17,9 +17,9 @@ forEachClient((client) => {
     const store = openStore(t, client, a, "Shop");
     const executor = client.ClusterRequestExecutor.createForSingleNode(a, "Shop", { documentConventions: store.conventions });
     t.after(() => executor.dispose());
-    const command = async (cmd) => { await executor.execute(cmd); return cmd.result; };
-    await command(new client.AddClusterNodeCommand(b, "B"));
-    await command(new client.AddClusterNodeCommand(c));
+    const execute = async (cmd) => { await executor.execute(cmd); return cmd.result; };
+    await execute(new client.AddClusterNodeCommand(b, "B"));
+    await execute(new client.AddClusterNodeCommand(c));
 
     const { server } = store.maintenance;
     const topology = async () => (await server.send(new client.GetDatabaseRecordOperation("Shop"))).topology;
@@ -38,22 +38,26 @@ forEachClient((client) => {
     const added = await server.send(new client.AddDatabaseNodeOperation("Shop", "B"));
     assert.deepEqual(added.topology.promotables, ["B"]);
     await waitForMembers("A", "B");
+    // Without a tag, the cluster chooses a node that has no replica yet.
     await server.send(new client.AddDatabaseNodeOperation("Shop"));
     await waitForMembers("A", "B", "C");
-    await server.send(new client.PromoteDatabaseNodeOperation("Shop", "C")); // C is already a member
+    await server.send(new client.PromoteDatabaseNodeOperation("Shop", "C")); // succeeds although C is already a member
     await assert.rejects(server.send(new client.AddDatabaseNodeOperation("Shop")), /already exists on all the nodes of the cluster/);
 
     await server.send(new client.ReorderDatabaseMembersOperation("Shop", ["C", "A", "B"]));
     await waitForMembers("C", "A", "B");
     const twoNodeTopology = { ...await topology(), members: ["B", "C"] };
-    const moved = await server.send(new client.ModifyDatabaseTopologyOperation("Shop", twoNodeTopology, twoNodeTopology)); // client 7 reads the last argument
+    // The topology is passed twice, because client 5 reads it from the second argument and client 7
+    // from the third.
+    const moved = await server.send(new client.ModifyDatabaseTopologyOperation("Shop", twoNodeTopology, twoNodeTopology));
     assert.ok(moved.raftCommandIndex > 0);
     await waitForMembers("B", "C");
 
     const deleted = await server.send(new client.DeleteDatabasesOperation({ databaseNames: ["Shop"], hardDelete: true, fromNodes: ["B"], timeToWaitForConfirmation: 15000 }));
     assert.deepEqual(deleted.pendingDeletes, []);
     await waitForMembers("C");
-    // The client knows only A. It fails once, and then finds the last replica.
+    // The client's topology is out of date and has only A, which no longer has a replica. The first
+    // load therefore fails, and the second finds the replica on C.
     const load = () => store.openSession().load("users/1");
     assert.equal((await load().catch(load)).name, "Ada");
   });
@@ -64,8 +68,11 @@ test("a removed node hands over its replica of an encrypted database", async (t)
   writeFileSync(masterKey, randomBytes(32), { mode: 0o600 });
   const [a, b] = await startCluster(t, [`--Security.MasterKey.Path=${masterKey}`, "--Security.UnsecuredEncryption.Allowed=true"]);
   const key = randomBytes(32).toString("base64");
+  // Give both nodes the encryption key of the new database.
   for (const { url } of [a, b]) await rawRequest(url, "/admin/secrets?name=Shop", { method: "POST", body: key });
   await rawRequest(b.url, "/admin/databases?name=Shop", { method: "PUT", body: { DatabaseName: "Shop", Encrypted: true, Topology: { Members: ["A", "B"] } } });
+  // The document is written to B just before B is removed, and must reach A before B's replica is
+  // deleted.
   await rawRequest(b.url, "/databases/Shop/docs?id=last", { method: "PUT", body: {} });
   const removed = await rawRequest(a.url, "/admin/cluster/node?nodeTag=B", { method: "DELETE" });
   assert.equal(removed.status, 200, removed.text);

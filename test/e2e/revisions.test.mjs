@@ -6,6 +6,8 @@ import { test } from "node:test";
 import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
 forEachClient((client, newStore) => {
+  // configureRevisions enables revisions for the collection Users with the given settings. Without
+  // settings, all revisions are kept.
   const configureRevisions = async (store, fields) => {
     const collection = Object.assign(new client.RevisionsCollectionConfiguration(), fields);
     const configuration = new client.RevisionsConfiguration();
@@ -45,6 +47,9 @@ forEachClient((client, newStore) => {
     await save(store, { "users/1": new User({ name: "a" }), "users/2": new User({ name: "b" }) });
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
     const session = store.openSession();
+    // A revision has the change vector of the document that it copies. users/1 got the etag 1 and
+    // its revision 2, so users/2 has 3. Ten more writes take two etags each: 5, 7 and so on up to
+    // 23.
     assert.equal((await session.advanced.revisions.get(`A:3-${stats.databaseId}`)).name, "b");
     for (let i = 0; i < 10; i++) await writeName(store, "users/1", `name ${i}`);
     assert.equal((await store.openSession().advanced.revisions.get(`A:23-${stats.databaseId}`)).name, "name 9");
@@ -83,6 +88,8 @@ forEachClient((client, newStore) => {
     const session = store.openSession();
     const user = await session.load("users/1");
     user.name = "b";
+    // Revisions are not configured. The forced revision holds the document as it was before this
+    // session changed it.
     session.advanced.revisions.forceRevisionCreationFor(user);
     await session.saveChanges();
     const revisions = await store.openSession().advanced.revisions.getFor("users/1");
@@ -106,6 +113,7 @@ forEachClient((client, newStore) => {
     await writeName(store, "users/1", "b");
     await save(store, { "users/2": new User({ contract: first["@change-vector"] }) });
     const session = store.openSession();
+    // The field contract holds the change vector of the revision to include.
     await session.load("users/2", { includes: (i) => i.includeRevisions("contract") });
     const revision = await session.advanced.revisions.get(first["@change-vector"]);
     assert.equal(revision.name, "a");
@@ -114,11 +122,11 @@ forEachClient((client, newStore) => {
 
   // runOperation starts an operation and waits for its result.
   const runOperation = async (store, path, body) => {
-    const url = `/databases/${store.database}`;
-    const started = await rawRequest(store.urls[0], url + path, { method: "POST", body });
+    const databasePath = `/databases/${store.database}`;
+    const started = await rawRequest(store.urls[0], databasePath + path, { method: "POST", body });
     assert.equal(started.status, 202, started.text);
     for (;;) {
-      const { json } = await rawRequest(store.urls[0], `${url}/operations/state?id=${started.json.OperationId}`);
+      const { json } = await rawRequest(store.urls[0], `${databasePath}/operations/state?id=${started.json.OperationId}`);
       if (json.Status !== "InProgress") {
         assert.equal(json.Status, "Completed", JSON.stringify(json));
         return json.Result;
@@ -136,8 +144,10 @@ forEachClient((client, newStore) => {
     attachSession.advanced.attachments.store("users/1", "note.txt", Buffer.from("hello"), "text/plain");
     attachSession.countersFor("users/1").increment("likes", 3);
     await attachSession.saveChanges();
+    // target is the revision to which users/1 is reverted. revertTime is just after it, and the
+    // pause ensures that all further writes are later than revertTime.
     const [target] = await store.openSession().advanced.revisions.getMetadataFor("users/1");
-    const time = new Date(Date.parse(target["@last-modified"]) + 1).toISOString();
+    const revertTime = new Date(Date.parse(target["@last-modified"]) + 1).toISOString();
     await new Promise((resolve) => { setTimeout(resolve, 5); });
 
     const session = store.openSession();
@@ -163,15 +173,15 @@ forEachClient((client, newStore) => {
     const deleteSession = store.openSession();
     await deleteSession.delete("users/1");
     await deleteSession.saveChanges();
-    const result = await runOperation(store, "/revisions/revert", { Time: time });
-    assert.equal(result.RevertedDocuments, 2);
+    const result = await runOperation(store, "/revisions/revert", { Time: revertTime });
+    assert.equal(result.RevertedDocuments, 2); // users/1 is restored, and users/3 is deleted
     await assertReverted();
     const reader = store.openSession();
     assert.equal(await reader.load("users/3"), null);
     assert.equal((await reader.load("users/2")).name, "stays");
   });
 
-  test("enforces the configuration, and deletes revisions", async (t) => {
+  test("a lowered limit removes existing revisions when it is enforced, and the rest can be deleted", async (t) => {
     const store = await newStore(t);
     await configureRevisions(store, {});
     for (let i = 0; i < 5; i++) await writeName(store, "users/1", `name ${i}`);

@@ -19,6 +19,8 @@ forEachClient((client) => {
       t.after(() => store.dispose());
       return store.initialize();
     };
+    // cert runs the command "rookery cert <verb>" as the first administrator, whose certificate the
+    // server has written to certificates/.
     const cert = (verb, ...rest) => execFileSync(BINARY, ["cert", verb, url, ...rest, "--cert=certificates/admin.pem"], { cwd: dir, encoding: "utf8", stdio: "pipe" });
     const assertUnauthorized = (action) => assert.rejects(action, { name: "AuthorizationException" });
 
@@ -27,7 +29,7 @@ forEachClient((client) => {
     await save(admin, { "users/1": new User({ name: "Ada" }) });
 
     cert("create", "app.pfx", "--access=Shop=Read");
-    assert.throws(() => cert("create", "app.pfx"), /exists/);
+    assert.throws(() => cert("create", "app.pfx"), /exists/); // the file is not overwritten
     const app = open("app.pfx");
     assert.equal((await app.openSession().load("users/1")).name, "Ada");
     await assertUnauthorized(() => save(app, { "users/2": new User({}) }));
@@ -39,10 +41,12 @@ forEachClient((client) => {
 
     await admin.maintenance.server.send(new client.DeleteCertificateOperation(thumbprint));
     await assertUnauthorized(() => app.openSession().load("users/1"));
+    // The certificate was deleted from the server. Register the same file again, now as an
+    // operator, who may create certificates.
     cert("add", "app.pfx", "--clearance=Operator");
     assert.ok(await app.openSession().load("users/2"));
     const { rawData } = await app.maintenance.server.send(new client.CreateClientCertificateOperation("other", {}, "ValidUser"));
-    assert.equal(rawData.subarray(0, 2).toString(), "PK");
+    assert.equal(rawData.subarray(0, 2).toString(), "PK"); // the signature of a ZIP archive
     cert("revoke", thumbprint);
     await assertUnauthorized(() => app.openSession().load("users/2"));
   });

@@ -1,4 +1,5 @@
-// Starts and stops the real binary as the clients' own test drivers do.
+// Starts and stops the real binary as the test drivers of the official clients do. A test driver is
+// the harness with which a client's own test suite runs a server.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -14,7 +15,7 @@ const here = path.dirname(fileURLToPath(import.meta.url));
 // BINARY is the path of the binary under test: the output of "make build", or ROOKERY_BIN if set.
 export const BINARY = process.env.ROOKERY_BIN ?? path.join(here, "..", "..", "bin", "rookery");
 
-const START_TIMEOUT_MS = 5000; // the limit of the clients' test drivers
+const START_TIMEOUT_MS = 5000; // as long as the test drivers wait for a server to start
 const STOP_TIMEOUT_MS = 10000;
 
 // tempDir creates a directory that is removed when the test or suite t ends. Some systems keep
@@ -26,17 +27,22 @@ export function tempDir(t) {
 }
 
 export class Server {
-  // start runs the binary with the test drivers' arguments followed by args, and waits until it
-  // prints its URL.
+  // start runs the binary with the test drivers' arguments followed by args, and waits up to
+  // startMs until it prints its URL. The server is killed when the test t ends, and it exits by
+  // itself when the process with the ID parent does.
+  //
+  // If traffic is being recorded, the server announces the URL of a recording proxy as its own, so
+  // that clients connect through the proxy (see recorder.mjs). A server whose args set a ServerUrl
+  // is not recorded.
   static async start(t, args = ["--RunInMemory=true"], { parent = process.pid, startMs = START_TIMEOUT_MS } = {}) {
     const settings = path.join(tempDir(t), "settings.json");
     writeFileSync(settings, "{}");
-    const recorded = TRAFFIC_DIR && !args.some((arg) => /ServerUrl/i.test(arg));
-    const port = recorded ? await freePort() : 0;
+    const isRecorded = TRAFFIC_DIR && !args.some((arg) => /ServerUrl/i.test(arg));
+    const port = isRecorded ? await freePort() : 0;
     const child = spawn(BINARY, [
       "--config-path", settings,
       `--ServerUrl=http://127.0.0.1:${port}`,
-      ...(recorded ? [`--PublicServerUrl=${await record(t, port)}`] : []),
+      ...(isRecorded ? [`--PublicServerUrl=${await record(t, port)}`] : []),
       "--License.Eula.Accepted=true",
       "--Setup.Mode=None",
       "--Logs.Mode=None",
@@ -52,7 +58,7 @@ export class Server {
 
   constructor(child) {
     this.child = child;
-    this.output = "";
+    this.output = ""; // standard output and standard error so far
     this.exited = once(child, "exit").then(([code, signal]) => ({ code, signal }));
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8");
@@ -88,12 +94,15 @@ export class Server {
     return this.exited;
   }
 
+  // exit does not stop the server. It waits until the server has exited, and returns { code, signal
+  // }.
   exit() {
     return within(STOP_TIMEOUT_MS, "the server to exit", this.exited);
   }
 }
 
-// within fails when promise takes longer than ms.
+// within returns the result of promise, or fails if that takes longer than ms. The argument what
+// names the awaited event in the error message.
 export function within(ms, what, promise) {
   let timer;
   const timeout = new Promise((_, reject) => { timer = setTimeout(() => reject(new Error(`waited ${ms} ms for ${what}`)), ms); });

@@ -1,5 +1,6 @@
-// Tests for export and import with the official clients: to a file, from a file, and between
-// databases.
+// Tests for export and import, which the official clients call the smuggler: to a file, from a
+// file, and between databases. The last two tests use HTTP and the command line instead of a
+// client.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -16,6 +17,7 @@ import { BINARY, Server, tempDir } from "./server.mjs";
 forEachClient((client, newStore) => {
   const exportOptions = (fields) => Object.assign(new client.DatabaseSmugglerExportOptions(), fields);
   const importOptions = (fields) => Object.assign(new client.DatabaseSmugglerImportOptions(), fields);
+  // createCopyDatabase creates an empty database to import into, and returns its name.
   const createCopyDatabase = async (store) => {
     const name = `${store.database}-copy`;
     await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: name }));
@@ -33,6 +35,8 @@ forEachClient((client, newStore) => {
     session.timeSeriesFor("users/1", "HeartRate").append(new Date(Date.UTC(2024, 0, 1)), 61, "watches/1");
     await session.saveChanges();
   };
+  // assertCopied checks that the named database has users/1 as seed wrote it, with its counter,
+  // time series and attachment.
   const assertCopied = async (store, database) => {
     const session = store.openSession(database);
     const user = await session.load("users/1");
@@ -41,8 +45,8 @@ forEachClient((client, newStore) => {
     const [entry] = await session.timeSeriesFor("users/1", "HeartRate").get();
     assert.deepEqual([entry.value, entry.tag], [61, "watches/1"]);
     assert.deepEqual(session.advanced.attachments.getNames(user).map((a) => [a.name, a.contentType, a.size]), [["photo", "image/png", 3]]);
-    const before = await store.openSession().load("users/1", { documentType: User });
-    assert.equal(before.name, user.name);
+    const original = await store.openSession().load("users/1", { documentType: User });
+    assert.equal(original.name, user.name);
   };
 
   test("exports to a file, and imports it", async (t) => {
@@ -98,7 +102,7 @@ forEachClient((client, newStore) => {
     assert.equal(await session.load("users/2"), null);
   });
 
-  test("reports the position of an error in a dump", async (t) => {
+  test("reports the position of an error in a dump, keeps the items before it, and can skip it", async (t) => {
     const store = await newStore(t);
     const file = path.join(tempDir(t), "broken.ravendbdump");
     writeFileSync(file, '{"BuildVersion":54117,\n"Docs":[\n{"n":1,"@metadata":{"@id":"a"}},\n{"n":1,"n":2,"@metadata":{"@id":"b"}}\n]}');
@@ -116,10 +120,10 @@ test("imports CSV, and exports CSV and JSON Lines", async (t) => {
   const done = await rawRequest(url, "/databases/shop/smuggler/import?collection=Products&id=Sku&idPrefix=products/", { method: "POST", body: csv });
   assert.equal(done.status, 200, done.text);
   assert.equal(done.json.Items.Documents.WrittenCount, 2);
-  const table = await rawRequest(url, "/databases/shop/smuggler/export?format=csv", { method: "POST" });
-  assert.equal(table.text, "@id,@collection,Sku,Name,Price.Amount\nproducts/7,Products,7,Tea,1.50\nproducts/8,Products,8,\"Milk, fresh\",0.99\n");
-  const lines = await rawRequest(url, "/databases/shop/smuggler/export?format=lines&collections=products", { method: "POST" });
-  assert.deepEqual(lines.text.trim().split("\n").map((line) => JSON.parse(line).Price.Amount), [1.5, 0.99]);
+  const csvExport = await rawRequest(url, "/databases/shop/smuggler/export?format=csv", { method: "POST" });
+  assert.equal(csvExport.text, "@id,@collection,Sku,Name,Price.Amount\nproducts/7,Products,7,Tea,1.50\nproducts/8,Products,8,\"Milk, fresh\",0.99\n");
+  const linesExport = await rawRequest(url, "/databases/shop/smuggler/export?format=lines&collections=products", { method: "POST" });
+  assert.deepEqual(linesExport.text.trim().split("\n").map((line) => JSON.parse(line).Price.Amount), [1.5, 0.99]);
 });
 
 test("exports and imports from the command line, and resumes a stopped import", async (t) => {
@@ -129,7 +133,9 @@ test("exports and imports from the command line, and resumes a stopped import", 
   const lines = '{"n":1,"@metadata":{"@id":"a"}}\n{"n":1,}\n{"n":3,"@metadata":{"@id":"c"}}\n';
   const stopped = run(["import", `${url}/shop`, "-"], lines);
   assert.equal(stopped.status, 1);
+  // The error is reported as file:line:column, and "-" is standard input.
   assert.match(stopped.stderr, /-:2:8: Documents/);
+  // The marker says where the stopped import continues. "--errors 1" lets it skip the invalid line.
   const [, marker] = stopped.stderr.match(/resume=(\d+:\d+)/);
   const done = run(["import", `${url}/shop`, "-", "--errors", "1", "--resume", marker], lines);
   assert.equal(done.status, 0, done.stderr);
@@ -138,6 +144,7 @@ test("exports and imports from the command line, and resumes a stopped import", 
   assert.equal(run(["export", `${url}/databases/shop`, file]).status, 0);
   assert.equal(run(["import", `${url}/copy`, file]).status, 0);
   const out = run(["export", `${url}/copy`, "-", "--format", "csv"]);
+  // @empty is the collection of documents that have none.
   assert.equal(out.stdout, "@id,@collection,n\na,@empty,1\nc,@empty,3\n", out.stderr);
   assert.match(run(["export", `${url}/none`, "-"]).stderr, /does not exist/);
 });

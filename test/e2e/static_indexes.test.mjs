@@ -6,7 +6,9 @@ import { test } from "node:test";
 import { forEachClient, Order, save, User } from "./clients.mjs";
 
 forEachClient((client, newStore) => {
-  const orders = {
+  // The company is an instance of User, so the indexes load it from the collection Users. orders/2
+  // references a company that does not exist.
+  const documents = {
     "companies/1": new User({ name: "Alfreds", city: "Berlin" }),
     "orders/1": new Order({ company: "companies/1", at: new Date("2024-03-08T10:00:00Z"), lines: [{ product: "tea", count: 2, price: 1.5 }, { product: "salt", count: 1, price: 0.25 }] }),
     "orders/2": new Order({ company: "companies/9", at: new Date("2023-01-08T10:00:00Z"), lines: [{ product: "tea", count: 1, price: 1.5 }], attributes: [{ name: "color", value: "red" }] }),
@@ -15,7 +17,7 @@ forEachClient((client, newStore) => {
 
   async function newSeededStore(t) {
     const store = await newStore(t);
-    await save(store, orders);
+    await save(store, documents);
     return store;
   }
 
@@ -28,8 +30,9 @@ forEachClient((client, newStore) => {
   const queryIndex = (session, indexName) => session.query({ indexName }).waitForNonStaleResults(20_000);
   const ids = async (session, query) => (await query.all()).map((o) => session.advanced.getDocumentId(o)).sort();
 
-  test("an index class with a map", async (t) => {
+  test("an index class with a map indexes fields of documents, and of the documents that they reference", async (t) => {
     const store = await newSeededStore(t);
+    // The client names the index after its class, with "/" in place of "_".
     class Orders_ByCompany extends client.AbstractJavaScriptIndexCreationTask {
       constructor() {
         super();
@@ -53,7 +56,7 @@ forEachClient((client, newStore) => {
     await assertIds(["orders/2"], queryIndex(session, "Orders/ByCompany").whereEquals("city", "Ulm"));
   });
 
-  test("an index class with a reduce", async (t) => {
+  test("an index class with a reduce sums the order lines by product", async (t) => {
     const store = await newSeededStore(t);
     class Products extends client.AbstractJavaScriptIndexCreationTask {
       constructor() {
@@ -74,6 +77,8 @@ forEachClient((client, newStore) => {
   test("indexes defined in C#", async (t) => {
     const store = await newSeededStore(t);
     await putIndex(store, "Lines", { maps: ["from o in docs.Orders from l in o.lines select new { l.product, total = l.count * l.price, city = LoadDocument(o.company, \"Users\").city }"] });
+    // CreateField gives each attribute a field of its own, such as color. The name "_" is a
+    // placeholder.
     await putIndex(store, "Dynamic", { maps: ["docs.Orders.Select(o => new { o.company, _ = o.attributes.Select(a => this.CreateField(a.name, a.value)) })"] });
     await putIndex(store, "Companies", {
       maps: ["from o in docs.Orders select new { o.company, total = o.lines.Sum(l => l.count * l.price) }"],
@@ -102,13 +107,15 @@ forEachClient((client, newStore) => {
     const send = (operation) => store.maintenance.send(operation);
     const stats = () => send(new client.GetIndexStatisticsOperation("Lines"));
     const maps = ["from o in docs.Orders select new { o.company, Lines = o.lines.Count() }"];
-    await putIndex(store, "Lines", { maps, deploymentMode: "Rolling" }); // a single node builds the index immediately
+    // A rolling deployment builds an index on one node after another. A single node has no other
+    // node to wait for, so it builds the index immediately.
+    await putIndex(store, "Lines", { maps, deploymentMode: "Rolling" });
     assert.equal((await queryIndex(store.openSession(), "Lines").all()).length, 3);
 
     await send(new client.StopIndexOperation("Lines"));
     assert.equal((await send(new client.GetIndexingStatusOperation())).indexes[0].status, "Paused");
     await send(new client.StartIndexOperation("Lines"));
-    await send(new client.DisableIndexOperation("Lines", true));
+    await send(new client.DisableIndexOperation("Lines", true)); // true means on all nodes
     await save(store, { "orders/4": new Order({ company: "companies/1", lines: [] }) });
     const { state, isStale } = await stats();
     assert.deepEqual({ state, isStale }, { state: "Disabled", isStale: true });

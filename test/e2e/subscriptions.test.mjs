@@ -1,4 +1,6 @@
-// Subscription workers over TCP: the main paths. The files subscriptions_*.long.test.mjs have the rest.
+// Tests for the main paths of subscription workers over TCP. The files
+// subscriptions_*.long.test.mjs test the rest. users(from, to) returns users whose age is their
+// number.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,7 +9,7 @@ import { forEachClient, Order, save, User } from "./clients.mjs";
 import { users, Worker } from "./workers.mjs";
 
 forEachClient((client, newStore) => {
-  test("a worker receives existing and new documents over one connection", async (t) => {
+  test("a worker receives existing and new documents over one connection, and the next worker continues after them", async (t) => {
     const store = await newStore(t);
     await save(store, { ...users(1, 5), "orders/1": new Order({}) });
     const name = await store.subscriptions.create(User);
@@ -27,12 +29,13 @@ forEachClient((client, newStore) => {
     assert.deepEqual((await second.waitForAcks(1)).ids, ["users/7"]);
   });
 
-  test("a worker follows an updated query, and stops when it is dropped", async (t) => {
+  test("a worker follows an updated query, and stops when its connection is dropped or its subscription does not exist", async (t) => {
     const store = await newStore(t);
     await save(store, users(1, 2));
     const name = await store.subscriptions.create({ name: "young", query: "from Users where age < 2" });
     const worker = await new Worker(t, store, name).waitForAcks(1);
     await store.subscriptions.update({ name, query: "from Users as u where u.age > 3 select { twice: u.age * 2 }" });
+    // The update closes the connection, and the worker reconnects.
     await worker.until("a new connection", () => worker.retries.length > 0);
     await save(store, users(3, 4));
     await worker.waitForAcks(2);
@@ -46,6 +49,7 @@ forEachClient((client, newStore) => {
   test("a batch's session has the included documents, and saves changes to the items", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "orders/1": new Order({ by: "users/1" }) });
+    // The handler sets seenBy. The condition keeps that write from delivering the order again.
     const name = await store.subscriptions.create({ query: "from Orders as o where o.seenBy == null include o.by" });
     const handle = async (batch) => {
       const session = batch.openSession();

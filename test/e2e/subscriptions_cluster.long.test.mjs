@@ -1,4 +1,6 @@
-// Subscription workers with TLS, and on three nodes.
+// Tests for subscription workers with TLS, and on three nodes. The owner of a subscription is the
+// node that runs it. The property mentorNode names the preferred owner; it is unrelated to the
+// mentor of a replica.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -12,6 +14,8 @@ import { BINARY, Server, tempDir } from "./server.mjs";
 import { users, Worker } from "./workers.mjs";
 
 forEachClient((client) => {
+  // openSecured opens a store on the database Shop with the client certificate in a PFX file. The
+  // optional ca is the file of a certificate authority to trust.
   const openSecured = (t, urls, file, ca) => {
     const store = new client.DocumentStore(urls, "Shop", { type: "pfx", certificate: readFileSync(file), password: "", ca: ca && readFileSync(ca) });
     t.after(() => store.dispose());
@@ -19,7 +23,7 @@ forEachClient((client) => {
   };
   const createShop = (store, replicas) => store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Shop" }, replicas));
 
-  test("a worker on the HTTPS port needs write access, and stops when it is revoked", async (t) => {
+  test("a worker on the HTTPS port needs write access, and stops when its certificate is revoked", async (t) => {
     const dir = tempDir(t);
     const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`], { startMs: 60_000 });
     const cert = (verb, ...rest) => execFileSync(BINARY, ["cert", verb, url, ...rest, "--cert=certificates/admin.pem"], { cwd: dir, stdio: "pipe" });
@@ -39,21 +43,24 @@ forEachClient((client) => {
     assert.equal(await worker.waitForError(), "AuthorizationException");
   });
 
-  for (const [name, extension, port] of [
-    ["without names, on the https port", "", []],
-    ["without names, on a TCP port", "", ["--ServerUrl.Tcp=tcp://localhost:0"]],
+  // The server's certificate comes from a CA that the test creates, not from the cluster's own.
+  // Each row has a description, the OpenSSL arguments that add a subject alternative name, and the
+  // server arguments that give workers a separate TCP port.
+  for (const [description, altNameArgs, tcpPortArgs] of [
+    ["without alternative names, on the https port", "", []],
+    ["without alternative names, on a TCP port", "", ["--ServerUrl.Tcp=tcp://localhost:0"]],
     ["for a DNS name, on a TCP port", " -addext subjectAltName=DNS:localhost", ["--ServerUrl.Tcp=tcp://localhost:0"]],
   ]) {
-    test(`a worker trusts a certificate of another authority ${name}`, async (t) => {
+    test(`a worker trusts a server certificate from an external CA ${description}`, async (t) => {
       const dir = tempDir(t);
       const openssl = (args) => execFileSync("openssl", args.split(" "), { cwd: dir, stdio: "pipe" });
       const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
       openssl(`req -x509 ${key} -subj /CN=test-ca -days 2 -keyout ca.key -out ca.crt`);
-      openssl(`req -new ${key} -subj /CN=localhost -addext extendedKeyUsage=serverAuth,clientAuth${extension} -keyout s.key -out s.csr`);
+      openssl(`req -new ${key} -subj /CN=localhost -addext extendedKeyUsage=serverAuth,clientAuth${altNameArgs} -keyout s.key -out s.csr`);
       openssl("x509 -req -in s.csr -CA ca.crt -CAkey ca.key -copy_extensions copy -days 2 -out s.crt");
       openssl("pkcs12 -export -inkey s.key -in s.crt -passout pass: -out s.pfx");
       const pfx = path.join(dir, "s.pfx");
-      const { url } = await Server.start(t, ["--RunInMemory=true", `--Security.Certificate.Path=${pfx}`, "--ServerUrl=https://localhost:0", ...port]);
+      const { url } = await Server.start(t, ["--RunInMemory=true", `--Security.Certificate.Path=${pfx}`, "--ServerUrl=https://localhost:0", ...tcpPortArgs]);
       const store = openSecured(t, url, pfx, path.join(dir, "ca.crt"));
       await createShop(store);
       await save(store, users(1, 1));
@@ -73,6 +80,8 @@ forEachClient((client) => {
       for (const [id, user] of Object.entries(documents)) await session.store(user, id);
       await session.saveChanges();
     };
+    // owner asks a node which node owns the subscription "feed", as a worker does before it
+    // connects.
     const owner = async (node) => (await rawRequest(node.url, "/info/remote-task/tcp?database=Shop&remote-task=feed")).json?.NodeTag;
     const waitForOwner = (tag) => until(`all nodes report ${tag} as the owner`, async () => (await Promise.all(nodes.map(owner))).every((reported) => reported === tag));
     await store.subscriptions.create({ name: "feed", query: "from Users", mentorNode: "B" });
@@ -87,7 +96,7 @@ forEachClient((client) => {
     await saveReplicated(users(11, 20));
     await worker.waitForAcks(20);
 
-    await nodes[2].kill();
+    await nodes[2].kill(); // C, the owner
     await save(store, users(21, 30));
     await worker.until("the remaining documents", () => worker.ids.includes("users/30") && worker.confirmed === worker.items.length);
     assert.deepEqual(worker.ids, Object.keys(users(1, 30)));
@@ -113,6 +122,7 @@ forEachClient((client) => {
       assert.deepEqual([worker.clientWorker.currentNodeTag, worker.retries], [tag, []]);
       worker.close();
     }
-    await Promise.all(nodes.map((node) => node.kill())); // before their directories are removed
+    // Kill the nodes before the cleanup of the test removes their directories.
+    await Promise.all(nodes.map((node) => node.kill()));
   });
 });

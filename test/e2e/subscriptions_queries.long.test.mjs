@@ -7,13 +7,16 @@ import { forEachClient, Order, save, User } from "./clients.mjs";
 import { users, Worker } from "./workers.mjs";
 
 forEachClient((client, newStore) => {
-  // drain creates a subscription, and returns a worker that has processed all of its documents.
+  // drain creates a subscription from definition, and returns a worker with the given options that
+  // has processed all of its documents. With closeWhenNoDocsLeft, a SubscriptionClosedException is
+  // the normal end of a worker.
   const drain = async (t, store, definition, options) => {
     const worker = new Worker(t, store, await store.subscriptions.create(definition), { closeWhenNoDocsLeft: true, ...options });
     if (await worker.waitForError() !== "SubscriptionClosedException") throw worker.error;
     assert.deepEqual(worker.retries, []);
     return worker;
   };
+  // fields returns the fields of an item's document, without its metadata and ID.
   const fields = ({ rawResult: { "@metadata": _, id, ...rest } }) => rest;
 
   test("filters in RQL and in JavaScript", async (t) => {
@@ -24,6 +27,7 @@ forEachClient((client, newStore) => {
       "users/3": new User({ name: "Eve", age: 50, address: { city: "London" }, tags: ["c"] }),
       "orders/1": new Order({ name: "Ada" }),
     });
+    // Each row has a query and the IDs that it delivers, without the prefix "users/".
     for (const [query, want] of [
       ["from 'users' as doc", "1 2 3"],
       ["from Users where age < 31", "2"],
@@ -37,6 +41,7 @@ forEachClient((client, newStore) => {
     ]) {
       assert.equal((await drain(t, store, { query })).ids.join(" ").replaceAll("users/", ""), want, query);
     }
+    // A subscription cannot sort, read an index or have a limit, and the third query is incomplete.
     for (const query of ["from Users order by age", "from index 'Users'", "from Users where", "from Users limit 3"]) {
       await assert.rejects(store.subscriptions.create({ query }), query);
     }
@@ -55,13 +60,15 @@ forEachClient((client, newStore) => {
     }
     from Users as d select view(d)`;
     const { items, ids, confirmed } = await drain(t, store, { query });
+    // users/2 is delivered with the error in place of a result. users/3 is skipped, because its
+    // projection is null.
     assert.deepEqual(ids, ["users/1", "users/2", "users/4"]);
     assert.equal(confirmed, 3);
     assert.throws(() => items[1].result, /boom/);
     assert.deepEqual(fields(items[2]), { older: true });
   });
 
-  test("starting points", async (t) => {
+  test("a subscription starts after the last document, after a change vector, or at the beginning", async (t) => {
     const store = await newStore(t);
     await save(store, users(1, 3));
     const all = await drain(t, store, { name: "all", query: "from Users" });
@@ -71,11 +78,12 @@ forEachClient((client, newStore) => {
     assert.deepEqual((await new Worker(t, store, late).waitForAcks(1)).ids, ["users/4"]);
     assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: all.items[1].changeVector })).ids, ["users/3", "users/4"]);
     assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: state.changeVectorForNextBatchStartingPoint })).ids, ["users/4"]);
+    // A new subscription does not inherit the position of a deleted one with the same name.
     await store.subscriptions.delete("all");
     assert.equal((await drain(t, store, { name: "all", query: "from Users" })).ids.length, 4);
   });
 
-  test("a document is sent once, in its latest version, and not after it is deleted", async (t) => {
+  test("a document is sent once, in its latest version, and its delete is sent only on request", async (t) => {
     const store = await newStore(t);
     await save(store, users(1, 3));
     await save(store, users(1, 1, () => ({ age: 99 })));
@@ -100,6 +108,8 @@ forEachClient((client, newStore) => {
     session.timeSeriesFor("orders/1", "Price").append(yesterday, 1.5, "tag");
     await session.saveChanges();
 
+    // check drains a subscription to Orders with the given includes. It calls verify(session,
+    // batch) for each batch, and checks that the session has sent no request.
     const check = async (includes, verify) => {
       const handle = async (batch) => {
         const s = batch.openSession();
@@ -110,6 +120,7 @@ forEachClient((client, newStore) => {
     };
     await check(undefined, (_, batch) => assert.equal(batch.getNumberOfIncludes(), 0));
     await check((b) => b.includeDocuments("by").includeDocuments("copies"), async (s, batch) => {
+      // The client counts the messages with includes, not the documents in them.
       assert.equal(batch.getNumberOfIncludes(), 1);
       assert.deepEqual([(await s.load("users/1")).name, (await s.load("users/2")).name], ["Ada", "Eve"]);
     });
@@ -139,6 +150,7 @@ forEachClient((client, newStore) => {
     for (const n of [1, 3, 2]) await save(store, { "orders/1": new Order({ total: n, by: `users/${n}` }) });
     const pairs = ({ items }) => items.map(({ result }) => [result.previous?.total ?? null, result.current.total]);
     assert.deepEqual(pairs(await worker.waitForAcks(3)), [[null, 1], [1, 3], [3, 2]]);
+    // An update of the query makes the worker reconnect.
     await store.subscriptions.update({ name, query: "from Orders (Revisions = true)" });
     await worker.until("a new connection", () => worker.retries.length > 0);
 
@@ -147,11 +159,11 @@ forEachClient((client, newStore) => {
       assert.deepEqual([(await session.load("users/1")).age, (await session.load("users/3")).age, session.advanced.numberOfRequests], [1, 3, 0]);
     };
     const query = "from Orders (Revisions = true) as d where d.Previous != null && d.Current.total > d.Previous.total include d.Current.by, d.Previous.by";
-    const rising = new Worker(t, store, await store.subscriptions.create({ query }), { revisions: true, handle });
-    assert.deepEqual(pairs(await rising.waitForAcks(1)), [[1, 3]]);
+    const risingTotalsWorker = new Worker(t, store, await store.subscriptions.create({ query }), { revisions: true, handle });
+    assert.deepEqual(pairs(await risingTotalsWorker.waitForAcks(1)), [[1, 3]]);
   });
 
-  test("large batches", async (t) => {
+  test("5,000 documents, one of them large, arrive complete and in order", async (t) => {
     const store = await newStore(t);
     await save(store, users(1, 5000, (n) => ({ text: "é".repeat(n === 7 ? 400_000 : 50) })));
     const worker = await drain(t, store, { documentType: User });

@@ -1,4 +1,10 @@
-// Tests for managing subscriptions, opening strategies, and every way in which a worker stops.
+// Tests for managing subscriptions, for opening strategies, and for the ways in which a worker
+// stops.
+//
+// The opening strategy decides what happens to a new worker if another one is connected.
+// OpenIfFree, the default, is refused. WaitForFree waits for its turn. TakeOver replaces an
+// OpenIfFree or WaitForFree worker. Concurrent shares the documents, but only with other Concurrent
+// workers.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -11,14 +17,19 @@ import { Server, tempDir } from "./server.mjs";
 import { users, Worker } from "./workers.mjs";
 
 forEachClient((client, newStore) => {
-  // newStoreWithFeed returns a store with a subscription named "feed" and count users.
+  // newStoreWithFeed returns a store with count users, and a subscription to them that is named
+  // "feed". definition has further properties of the subscription, and url selects an existing
+  // server.
   const newStoreWithFeed = async (t, count, definition, url) => {
     const store = await newStore(t, url);
     await store.subscriptions.create({ name: "feed", query: "from Users", ...definition });
     if (count > 0) await save(store, users(1, count));
     return store;
   };
+  // api calls an HTTP route below /subscriptions/ of the store's database, and returns the JSON.
   const api = async (store, path, options) => (await rawRequest(store.urls[0], `/databases/${store.database}/subscriptions/${path}`, options)).json;
+  // waitForWorkerCount waits until the server lists count workers for "feed", including those that
+  // wait for their turn.
   const waitForWorkerCount = (store, count) => until(`${count} workers`, async () => (await api(store, "status?name=feed")).Results[0].Workers.length === count);
   // gate returns a batch handler, handle, that blocks until open is called.
   const gate = () => {
@@ -37,6 +48,8 @@ forEachClient((client, newStore) => {
     assert.deepEqual([state.query, state.changeVectorForNextBatchStartingPoint, state.disabled], ["from Users", null, false]);
 
     assert.equal(await subscriptions.update({ name: "a", query: "from Users" }), "a"); // nothing changes
+    // An update by ID can rename the subscription. The query is stored as it is, with its two
+    // spaces.
     assert.equal(await subscriptions.update({ id: state.subscriptionId, name: "b", query: "from  Orders" }), "b");
     const updated = await subscriptions.getSubscriptionState("b");
     assert.deepEqual([updated.subscriptionId, updated.query], [state.subscriptionId, "from  Orders"]);
@@ -55,13 +68,13 @@ forEachClient((client, newStore) => {
     for (let round = 0; round < 3; round++) {
       await save(store, users(round * 10 + 1, round * 10 + 10));
       await worker.waitForAcks(round * 10 + 10);
-      await pause(round * 700); // leave time for heartbeats
+      await pause(round * 700); // the last pause exceeds the server's heartbeat interval of 1 s
     }
     assert.deepEqual(worker.ids, Object.keys(users(1, 30)));
     assert.deepEqual(worker.retries, []);
   });
 
-  test("OpenIfFree, TakeOver and WaitForFree", async (t) => {
+  test("each opening strategy refuses, replaces or waits for a connected worker", async (t) => {
     const store = await newStoreWithFeed(t, 1);
     const start = (strategy) => new Worker(t, store, "feed", { strategy });
     const first = await start("OpenIfFree").waitForAcks(1);
@@ -72,8 +85,10 @@ forEachClient((client, newStore) => {
     assert.equal(await first.waitForError(), "SubscriptionInUseException");
     await save(store, users(2, 2));
     assert.deepEqual((await second.waitForAcks(1)).ids, ["users/2"]);
+    // A TakeOver worker cannot be replaced by another one.
     assert.equal(await start("TakeOver").waitForError(), "SubscriptionInUseException");
 
+    // The first waiting worker leaves before its turn, so the one after it gets the subscription.
     const impatient = start("WaitForFree");
     await waitForWorkerCount(store, 2);
     const third = start("WaitForFree");
@@ -94,6 +109,9 @@ forEachClient((client, newStore) => {
 
   test("a worker that is busy in its handler survives an update and detects a takeover", async (t) => {
     const store = await newStoreWithFeed(t, 1);
+    // The handler blocks during the update, which closes the connection. The batch is therefore not
+    // acknowledged, and is delivered again. The handler then blocks at a new gate during the
+    // takeover.
     let handlerGate = gate();
     const first = new Worker(t, store, "feed", { handle: () => handlerGate.handle() });
     await first.until("a batch", () => first.items.length === 1);
@@ -145,6 +163,7 @@ forEachClient((client, newStore) => {
   });
 
   test("a document whose handler always throws becomes a dead letter, and can be sent again", async (t) => {
+    // A dead letter is a document that the subscription has set aside after its retries failed.
     const store = await newStoreWithFeed(t, 5, { retries: 2, retryAfter: "00:00:00.0100000" });
     const handled = new Set();
     let broken = true;
@@ -166,6 +185,8 @@ forEachClient((client, newStore) => {
   });
 
   test("a handler that exceeds the visibility timeout loses its batch, but the worker continues", async (t) => {
+    // The visibility timeout is how long a batch may stay unacknowledged before it is delivered
+    // again.
     const store = await newStoreWithFeed(t, 1, { visibilityTimeout: "00:00:01" });
     const handlerGate = gate();
     const slow = new Worker(t, store, "feed", { strategy: "Concurrent", handle: handlerGate.handle });
@@ -184,7 +205,7 @@ forEachClient((client, newStore) => {
     const handle = async ({ items }) => {
       for (const { id, result } of items) {
         assert.ok(!inFlight.has(id), `${id} is being processed by two workers`);
-        assert.ok(result.version > (versions.get(id) ?? 0), `${id} was delivered again in version ${result.version}`);
+        assert.ok(result.version > (versions.get(id) ?? 0), `${id} was delivered in version ${result.version} after version ${versions.get(id)}`);
         inFlight.add(id);
         versions.set(id, result.version);
       }
@@ -193,6 +214,8 @@ forEachClient((client, newStore) => {
       for (const { id } of items) inFlight.delete(id);
     };
     const workers = Array.from({ length: 4 }, () => new Worker(t, store, "feed", { strategy: "Concurrent", maxDocsPerBatch: 5, handle }));
+    // The gate holds each worker in its first batch, so that all four get one. It opens only after
+    // version 2 has been written while those batches are still in flight.
     await save(store, users(1, 100, () => ({ version: 1 })));
     for (const worker of workers) await worker.until("a batch for each", () => worker.items.length > 0);
     assert.equal(await new Worker(t, store, "feed").waitForError(), "SubscriptionInUseException");
@@ -220,12 +243,13 @@ forEachClient((client, newStore) => {
     const worker = await new Worker(t, store, "feed").waitForAcks(1);
     for (const [n, stop] of [[2, "terminate"], [3, "kill"]]) {
       const { code } = await server[stop]();
-      assert.equal(code, stop === "kill" ? null : 0);
+      assert.equal(code, stop === "kill" ? null : 0); // a killed process has no exit code
       server = await Server.start(t, args);
       await save(openStore(t, client, server.url, store.database), users(n, n));
       await worker.waitForAcks(n);
     }
     assert.deepEqual(worker.ids, ["users/1", "users/2", "users/3"]);
-    await server.kill(); // before its directory is removed
+    // Kill the server before the cleanup of the test removes its directory.
+    await server.kill();
   });
 });

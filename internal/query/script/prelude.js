@@ -1,25 +1,43 @@
-// The prelude makes a runtime fit for scripts, once, before any of them: it gives them the functions of the house, guards
-// built-ins that could run for long without looking at the limits, and freezes everything that one run could leave behind
-// for the next. Its parameters are functions of the host; scripts never see these.
+// The prelude prepares a runtime for scripts. It runs once, before any script, and does three
+// things:
+//
+//   - It guards the built-ins that could run for a long time without a check of the step and time
+//     limits.
+//   - It defines the functions that Rookery offers to scripts, such as id, load and put.
+//   - It freezes every object in which one run could leave state behind for the next.
+//
+// The parameters whose names start with "native" are Go functions (see runtime.natives in host.go).
+// They are not global, so scripts reach them only through what the prelude defines. The last three
+// parameters are limits from limits.go, where textEasyMax is called textUncheckedMax. The prelude
+// returns nativeVisit, which runtime.prepare keeps for printing values as JSON.
 (function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, elementsMax, textWorkMax, textEasyMax) {
   'use strict';
   const { apply, construct, ownKeys, getPrototypeOf, defineProperty, getOwnPropertyDescriptor } = Reflect;
   const { freeze, create } = Object;
   const isArray = Array.isArray;
 
-  // own defines a property as built-ins are: writable, configurable, not enumerable.
+  // own defines a property with the attributes that built-ins have: writable, configurable, and not
+  // enumerable.
+  //
+  // Functions are often written below as { name() {} }.name. Method syntax gives a function the
+  // right name and makes it unusable as a constructor, as built-in methods are.
   const own = (object, name, value) =>
     defineProperty(object, name, { __proto__: null, value, writable: true, configurable: true, enumerable: false });
 
-  // ---- What is not there ----
+  // ---- Built-ins that scripts do not get ----
   for (const name of ['Atomics', 'SharedArrayBuffer', 'WeakRef', 'FinalizationRegistry', 'eval']) delete globalThis[name];
-  delete Object.prototype.__proto__; // a document may have a field of that name
+  delete Object.prototype.__proto__; // A document may have an ordinary field named __proto__.
   for (const name of ['__defineGetter__', '__defineSetter__', '__lookupGetter__', '__lookupSetter__']) delete Object.prototype[name];
 
   // ---- Guards ----
-  // Built-ins over arrays walk holes without calling anything, so a short text could keep them busy for hours.
+  // Array built-ins skip the holes of a sparse array without calling a function, so they use no
+  // steps. A short script could keep them busy for hours with a huge, empty array. The guards
+  // therefore reject arrays that are longer than elementsMax.
   const refuse = (n) => { throw new RangeError(`an array of ${n} elements is over the limit of ${elementsMax}`); };
-  // The built-in reads the length again after this, so it must not be something that can answer otherwise by then.
+  // checkLength throws if object is an array or array-like object with more than elementsMax
+  // elements. The built-in reads the length again after the check, so checkLength also rejects
+  // objects that could report a different length the second time: a Proxy, and any object other
+  // than an array or a typed array whose length is not its own data property with a number.
   const checkLength = (object) => {
     if (object === null || typeof object !== 'object' && typeof object !== 'function') return;
     const kind = nativeClass(object);
@@ -33,6 +51,8 @@
     const n = object.length;
     if (n > elementsMax) refuse(n);
   };
+  // guard replaces the named methods of proto with wrappers that call check(this, args) first.
+  // check may throw, or modify args. Methods that the engine lacks are skipped.
   const guard = (proto, names, check) => {
     for (const name of names) {
       const f = proto[name];
@@ -50,7 +70,9 @@
   guard(Array, ['from'], (_, args) => checkLength(args[0]));
   guard(Reflect, ['apply', 'construct'], (_, args) => { checkLength(args[1]); checkLength(args[2]); });
   guard(Function.prototype, ['apply'], (_, args) => checkLength(args[1]));
-  // Writing JSON calls nothing for plain values: nativeVisit looks at the clock.
+  // JSON.stringify calls no function while it writes plain values, so the limits would never be
+  // checked. The wrapper therefore always passes a replacer function. By default that is
+  // nativeVisit, which changes nothing but checks the time limit.
   const { stringify } = JSON;
   own(JSON, 'stringify', { stringify(value, replacer, indent) {
     if (typeof replacer === 'function') return stringify(value, replacer, indent);
@@ -58,6 +80,8 @@
     const keep = new Set(replacer.map(String));
     return stringify(value, function (key, item) { return key === '' || isArray(this) || keep.has(key) ? item : undefined; }, indent);
   } }.stringify);
+  // String.raw, flat and flatMap are reimplemented in JavaScript, so that their loops count as
+  // steps.
   own(String, 'raw', { raw(site, ...values) {
     const parts = site.raw;
     let out = '';
@@ -81,14 +105,21 @@
     return this.map((item, i) => apply(f, receiver, [item, i, this])).flat();
   } }.flatMap);
 
-  // Searching a text in another compares them naively: the product of their lengths is the work.
+  // The engine searches a string naively, so the work is the product of the two lengths. checkText
+  // throws if searching `text` for `what` would exceed textWorkMax. The search is always allowed if
+  // either string is no longer than textEasyMax.
   const checkText = (text, what) => {
     if (text.length > textEasyMax && what.length > textEasyMax && text.length * what.length > textWorkMax) {
       throw new RangeError(`searching ${what.length} characters in ${text.length} is over the limit of ${textWorkMax} comparisons`);
     }
   };
-  // Only a regular expression that nobody has tampered with is left to itself; all else is made a text, once.
+  // isPattern reports whether `what` is an unmodified regular expression: it has the standard
+  // prototype, and no own property other than lastIndex.
   const isPattern = (what) => nativeClass(what) === 'regexp' && getPrototypeOf(what) === RegExp.prototype && ownKeys(what).length === 1;
+  // textArguments guards the named string methods, whose first argument is what they search for. An
+  // unmodified regular expression is passed on, and the guard of RegExp.prototype below checks it.
+  // Any other value is converted to a string once, so that the built-in gets the same string that
+  // was checked.
   const textArguments = (names) => {
     for (const name of names) {
       const f = String.prototype[name];
@@ -106,7 +137,9 @@
   };
   textArguments(['indexOf', 'lastIndexOf', 'includes', 'split', 'replace', 'replaceAll']);
 
-  // A pattern is tried at each character without looking at the limits in between, and a replacement is copied for each match.
+  // The engine tries a regular expression at each character without checking the limits in between,
+  // and copies the replacement for each match. The guard below therefore limits the length of the
+  // searched string, and checkReplacement limits its product with the length of the replacement.
   const checkReplacement = (text, what) => {
     if (typeof what === 'string' && text.length > textEasyMax && text.length * what.length > textWorkMax) {
       throw new RangeError(`replacing parts of ${text.length} characters by ${what.length} is over the limit of ${textWorkMax}`);
@@ -120,9 +153,11 @@
     checkReplacement(args[0], args[1]);
   });
 
-  // ---- Time and chance come from outside ----
+  // ---- The current time and random numbers, which the caller of a run supplies ----
   own(Math, 'random', { random() { return nativeRandom(); } }.random);
   const EngineDate = Date;
+  // HouseDate replaces the global Date. It differs from the engine's Date only in taking the
+  // current time from nativeNow.
   const HouseDate = function Date(...args) {
     if (new.target === undefined) return new EngineDate(nativeNow()).toString();
     return construct(EngineDate, args.length === 0 ? [nativeNow()] : args, new.target);
@@ -134,15 +169,19 @@
   own(EngineDate.prototype, 'constructor', HouseDate);
   own(globalThis, 'Date', HouseDate);
 
-  // ---- Functions of the house ----
+  // ---- Rookery's functions for scripts ----
+  // house defines each property of `functions` as a global function.
   const house = (functions) => { for (const name of ownKeys(functions)) own(globalThis, name, functions[name]); };
-  // reference turns a document, or an id, into the id.
+  // reference returns the document ID for `what`, which is a document or already an ID. `name` is
+  // the calling function, for the error message.
   const reference = (what, name) => {
     if (typeof what === 'string') return what;
     const id = nativeID(what);
     if (id === undefined) throw new TypeError(`${name}() needs a document or an id`);
     return id;
   };
+  // line formats one argument of output or console.log. Objects other than errors are written as
+  // JSON.
   const line = (what) => {
     if (typeof what === 'string') return what;
     if (what !== null && typeof what === 'object' && !(what instanceof Error)) {
@@ -152,11 +191,14 @@
     return String(what);
   };
   const output = (...args) => { nativeOutput(args.length === 1 ? line(args[0]) : args.map(line).join(' ')); };
+  // onDocument defines global functions that call the host function of the same name. Their first
+  // argument is a document or an ID, and the host always receives the ID.
   const onDocument = (names) => {
     for (const name of names) {
       house({ [name](what, ...args) { return nativeHost(name, reference(what, name), ...args); } });
     }
   };
+  // plain is like onDocument, but passes all arguments to the host unchanged.
   const plain = (names) => {
     for (const name of names) house({ [name](...args) { return nativeHost(name, ...args); } });
   };
@@ -171,6 +213,9 @@
     Raven_Min(a, b) { return compare(a, b) <= 0 ? a : b; },
     Raven_Max(a, b) { return compare(a, b) >= 0 ? a : b; },
     compareDates(a, b, op) { return relate(new EngineDate(a).getTime() - new EngineDate(b).getTime(), op); },
+    // scalarToRawString returns a field of the document `what` as it is written, such as the exact
+    // digits of a number. path is a function such as x => x.Price.Net. It is called with a Proxy
+    // that records the names of the fields that it reads.
     scalarToRawString(what, path) {
       const names = [];
       const spy = new Proxy({}, { get(_, name) { names.push(name); return spy; } });
@@ -192,10 +237,14 @@
     return isArray(what) ? what.map((one) => nativeHost('noTracking.load', one, ...args)) : nativeHost('noTracking.load', what, ...args);
   } });
   onDocument(['attachmentContent', 'lastModified', 'counter', 'counterRaw', 'incrementCounter', 'deleteCounter']);
-  // What wraps the script of an ETL task makes its functions of these two.
+  // The functions of ETL scripts (functions.js in package transform) are built on $host and $emit.
   house({ $host: nativeHost, $emit: nativeEmit });
   plain(['put', 'del', 'cmpxchg', 'include']);
-  // Formats are those that .NET clients write: N2, F1, D5, P0, 0.00 for numbers, yyyy-MM-dd HH:mm for dates, which are taken in UTC.
+
+  // toStringWithFormat takes the format strings that .NET clients write. Numbers have formats such
+  // as F1 (fixed point), N2 (with thousands separators), P0 (percent), D5 (zero-padded integer), X
+  // (hexadecimal) and 0.00. Dates have formats such as yyyy-MM-dd HH:mm, and are formatted in UTC.
+  // A date and time without a time zone is read as UTC too.
   const names = (text) => text.split(' ');
   const months = names('January February March April May June July August September October November December');
   const weekdays = names('Sunday Monday Tuesday Wednesday Thursday Friday Saturday');
@@ -233,7 +282,8 @@
     if (isNaN(date)) throw new TypeError('toStringWithFormat() takes numbers and dates');
     return formatDate(date, `${format}`);
   } });
-  // Lengths of time are written as [-][d.]hh:mm:ss[.fffffff].
+  // timeSpan formats a duration as a .NET time span, [-][d.]hh:mm:ss[.fffffff]. A tick is 100 ns,
+  // so a millisecond has 1e4 ticks, and a second 1e7.
   const timeSpan = (ticks) => {
     const pad = (n, width) => String(n).padStart(width, '0');
     let left = Math.abs(Math.round(ticks));
@@ -243,12 +293,15 @@
   };
   house({
     convertJsTimeToTimeSpanString(ms) { return timeSpan(ms * 1e4); },
+    // convertToTimeSpanString takes (ticks), (hours, minutes, seconds), or (days, hours, minutes,
+    // seconds) with optional milliseconds.
     convertToTimeSpanString(...n) {
       if (n.length <= 1) return timeSpan(n[0]);
       const [d, h, m, s, ms = 0] = n.length === 3 ? [0, ...n] : n;
       return timeSpan((((d * 24 + h) * 60 + m) * 60 + s) * 1e7 + ms * 1e4);
     },
-    // loadPath loads the documents whose ids are at a path: one, or an array where the path goes through an array.
+    // loadPath loads the documents whose IDs are at path, such as 'Lines[].Product', in the object
+    // `what`. It returns one document, or an array of them if the path leads through an array.
     loadPath(what, path) {
       const walk = (value, names) => {
         if (isArray(value)) return value.flatMap((item) => walk(item, names) ?? []);
@@ -257,14 +310,18 @@
       return globalThis.load(walk(what, `${path}`.replaceAll('[]', '').split('.')) ?? null);
     },
   });
-  // The great circle on a sphere with the mean radius of the earth (IUGG), by the haversine formula.
+  // spatial.distance returns the great-circle distance between two points, by the haversine
+  // formula. It treats the earth as a sphere with the mean radius defined by the IUGG, 6371.0088
+  // km.
   own(globalThis, 'spatial', { distance(lat1, lng1, lat2, lng2, unit = 'Kilometers') {
     const rad = Math.PI / 180, half = (a, b) => Math.sin((b - a) * rad / 2) ** 2;
     const h = half(lat1, lat2) + Math.cos(lat1 * rad) * Math.cos(lat2 * rad) * half(lng1, lng2);
     const km = 2 * 6371.0088 * Math.asin(Math.min(1, Math.sqrt(h)));
     return /^miles$/i.test(unit) ? km / 1.609344 : km;
   } });
-  // A time series that a query declares is called by its name, with documents or their ids; queries bind the name to this.
+  // A script in a query can call a "declare timeseries" function of that query by its name. The
+  // query defines that name as a call of declaredTimeSeries (see select_script.go in package
+  // query). Arguments that are documents reach the host as their IDs.
   house({ declaredTimeSeries(name, ...args) { return nativeHost('declaredTimeSeries', name, ...args.map((what) => nativeID(what) ?? what)); } });
   own(globalThis, 'includes', { cmpxchg(key) { return nativeHost('includes.cmpxchg', key); } });
   own(globalThis, 'archived', {
@@ -273,12 +330,15 @@
   });
   own(globalThis, 'console', { log: output, info: output, warn: output, error: output, debug: output });
 
-  // compare orders two values; of a number and a text, the text is read as a number.
+  // compare returns -1, 0 or 1 if a is less than, equal to or greater than b. If one is a number
+  // and the other a string, the string is parsed as a number.
   function compare(a, b) {
     if (typeof a === 'number' && typeof b === 'string') b = parseFloat(b);
     if (typeof a === 'string' && typeof b === 'number') a = parseFloat(a);
     return a < b ? -1 : a > b ? 1 : 0;
   }
+  // relate evaluates the comparison "a op b", given the difference a - b. Without op, it returns
+  // the sign of the difference.
   function relate(difference, op) {
     switch (op) {
       case undefined: return Math.sign(difference);
@@ -292,7 +352,9 @@
     }
   }
   own(Object, 'map', { map(object, f) { return Object.keys(object).map((key) => f(object[key], key)); } }.map);
-  // Dates in documents are texts; scripts written beside .NET ask them for their parts.
+  // Dates in documents are strings, but scripts by .NET programmers read parts of them, as in
+  // doc.OrderedAt.Year. Strings therefore get these properties. `from` and `to` are the position of
+  // each part in a string such as 2026-01-31T12:00:00.
   for (const [name, from, to] of [['Year', 0, 4], ['Month', 5, 7], ['Day', 8, 10], ['Hour', 11, 13], ['Minute', 14, 16], ['Second', 17, 19]]) {
     defineProperty(String.prototype, name, { get() {
       return /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/.test(this) ? Number(this.slice(from, to)) : undefined;
@@ -302,9 +364,11 @@
     return `${this}`.replace(/\{(\d+)\}/g, (whole, i) => (i < args.length ? `${args[i]}` : whole));
   } }.format);
 
-  // ---- Nothing stays ----
-  // Assigning a property that a frozen prototype has is refused in the language. Where scripts do that to objects of their
-  // own (a name for an error, a toString), the prototype's property becomes one with a setter that lets them.
+  // ---- Freezing, so that a run leaves nothing behind for the next ----
+  // JavaScript rejects an assignment to a property that the object inherits from a frozen
+  // prototype. Scripts make such assignments to their own objects, for example to set the name of
+  // an error or a toString method. allowOverride therefore turns the data properties of proto into
+  // accessors, whose setter defines the property on the script's object instead.
   const allowOverride = (proto) => {
     for (const name of ownKeys(proto)) {
       const d = getOwnPropertyDescriptor(proto, name);
@@ -338,7 +402,8 @@
       if ('value' in d) freezeAll(d.value); else { freezeAll(d.get); freezeAll(d.set); }
     }
   };
-  // What only syntax and calls reach.
+  // The prototypes of these values, such as generators and iterators, cannot be reached from
+  // globalThis. Scripts can still get them through syntax or calls, so they are frozen separately.
   const hidden = [
     function* () {}, async function () {}, async function* () {}, (function* () {})(), (async function* () {})(),
     [][Symbol.iterator](), ''[Symbol.iterator](), new Map()[Symbol.iterator](), new Set()[Symbol.iterator](),

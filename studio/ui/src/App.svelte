@@ -1,6 +1,6 @@
 <!--
-  The app shell around every view: menu, search, notifications and the statistics of the current
-  database.
+  The app shell around every view: menu, search, notifications, and a status bar with the statistics
+  of the current database.
 -->
 <script lang="ts">
   import { tick, untrack, type Component } from "svelte";
@@ -44,12 +44,13 @@
   import { findView, type View } from "./views";
   import { watchAttention } from "./views/tasks/attention.svelte";
 
+  // searchMode is what the command palette searches, or "" while the palette is closed.
   let searchMode = $state<"" | "everything" | "databases">("");
   let showShortcuts = $state(false); // the shortcuts dialog is open
   let showAccount = $state(false); // the account dialog is open
   // loadedView is set once the module of the view has loaded.
   let loadedView = $state.raw<{ view: View; Component: Component }>();
-  let failure = $state<unknown>(null);
+  let failure = $state<unknown>(null); // why the module of the view could not be loaded
   let menuOpen = $state(false); // the menu drawer of narrow windows is open
   let main: HTMLElement;
 
@@ -63,6 +64,8 @@
   const staleCount = $derived(currentDatabase.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const runningCount = $derived(operations.list.filter(isRunning).length);
 
+  // Start polling the server state. selectDatabase calls refreshState itself, but only if the name
+  // changes, and the name is initially empty.
   if (currentRoute.database) selectDatabase(currentRoute.database);
   else void refreshState();
 
@@ -74,6 +77,8 @@
     });
   });
 
+  // While the current database is serving requests, count its tasks that need attention, for the
+  // badge in the menu.
   const watchedDatabase = $derived(isOpen(database) ? currentRoute.database : "");
   $effect(() => (watchedDatabase ? untrack(() => watchAttention(watchedDatabase)) : undefined));
 
@@ -82,11 +87,12 @@
     failure = null;
     requested?.load().then(
       (module) => {
-        if (requested !== view) return;
+        if (requested !== view) return; // the user has opened another view during the load
         const isNavigation = loadedView !== undefined;
         loadedView = { view: requested, Component: module.default };
-        // If the link that the user followed no longer exists, keyboard focus continues in the new
-        // view, not at the top of the page.
+        // If the link that the user followed was removed from the page along with the old view, the
+        // keyboard focus falls back to the body. Move it to the new view instead, so that Tab does
+        // not start at the top of the page.
         if (isNavigation) void tick().then(() => document.activeElement === document.body && main.focus({ preventScroll: true }));
       },
       (e) => (failure = e),
@@ -97,6 +103,8 @@
     document.title = [view?.title, currentRoute.database, "Rookery"].filter(Boolean).join(" · ");
   });
 
+  // Close the menu drawer when the database, the view or the layout changes. The void expression
+  // makes the effect depend on them.
   $effect(() => {
     void [currentRoute.database, currentRoute.view, narrowScreen.current];
     menuOpen = false;

@@ -16,8 +16,11 @@
   // Preload the view that the URL names while the user is being identified.
   void findView(currentRoute.view, currentRoute.database)
     ?.load()
-    .catch(() => {}); // App retries, and reports the error
+    .catch(() => {}); // App loads the view again, and reports any error
 
+  // authenticate asks the server for the identity of the user, and retries while that request
+  // fails, as when the server is unreachable. A rejection is not a failure: it shows the sign-in
+  // page.
   async function authenticate() {
     await identify();
     if (session.failure) setTimeout(authenticate, RETRY_MS);

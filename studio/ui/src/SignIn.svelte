@@ -1,6 +1,7 @@
 <!--
   The sign-in page. It is a full-window dialog, so it also covers open dialogs, and everything
-  beneath it keeps its state.
+  beneath it keeps its state. Escape does not close it. If the browser closes it anyway, it opens
+  again as long as the user is signed out.
 -->
 <script lang="ts">
   import { errorMessage, sendOnce } from "./lib/api";
@@ -12,8 +13,9 @@
   let busy = $state(false);
   let failure = $state("");
 
-  // Missing credentials are expected on this page and are not reported. A rejected certificate or
-  // key is reported.
+  // rejection is the server's reason for rejecting a certificate or a key. The reason ends with an
+  // error code in brackets. Missing credentials and an ended session are expected on this page, so
+  // for their codes rejection is empty.
   const rejection = $derived(/\[(no-credentials|session-ended)\]/.test(session.authError ?? "") ? "" : session.authError);
 
   async function submit() {

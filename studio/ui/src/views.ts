@@ -43,8 +43,9 @@ import { may, type Permission } from "./lib/session.svelte";
 
 type Icon = typeof Database;
 
-// groups lists the menu headings in order. The first group has no heading. Server-level views stay
-// in the menu when no database is open.
+// groups lists the sections of the menu in order, by their headings. The first section has no
+// heading. A section is shown only if it has a view to offer; see isOffered. Server-level views are
+// offered whether or not a database is open.
 export const groups = ["", "Documents", "Indexes", "Data", "Database", "Diagnostics", "Server"] as const;
 
 export interface View {
@@ -53,10 +54,11 @@ export interface View {
   // The scope of the view. "both" applies to the current database, or to the server if no database
   // is open.
   of: "server" | "database" | "both";
-  // The permission required to open the view. Without a database, only operators have database
-  // permissions.
+  // The permission required to open the view. If no database is open, "read", "write" and "admin"
+  // apply to the whole server, and so require an operator.
   needs: Permission;
-  // The menu heading. A view without a heading is reached from other views.
+  // The section of the menu that lists the view. A view that has no group is not in the menu, and
+  // is reached from other views. The group "" is the first section.
   group?: (typeof groups)[number];
   parentPath?: string; // for a view without a group, the path of the menu entry to highlight
   icon?: Icon;
@@ -65,9 +67,10 @@ export interface View {
   load: () => Promise<{ default: Component }>;
 }
 
-// withEditor loads CodeMirror in parallel with a view that shows an editor at once.
+// withEditor starts loading CodeMirror in parallel with the module of a view, and returns view
+// unchanged. It is for views that show an editor as soon as they open.
 function withEditor<T>(view: Promise<T>): Promise<T> {
-  import("./editor/CodeMirror.svelte").catch(() => {}); // the view retries, and reports the error
+  import("./editor/CodeMirror.svelte").catch(() => {}); // Editor retries, and reports any error
   return view;
 }
 
@@ -668,4 +671,6 @@ export const isInScope = (view: View, database: string) => view.of === "both" ||
 // An empty name means that none is open.
 export const isOffered = (view: View, database: string) => (view.of !== "database" || database !== "") && may(view.needs, database);
 
+// findView returns the view for a route. A database view and a server-level view can have the same
+// path, as "backups" and "settings" do.
 export const findView = (path: string, database: string) => views.find((view) => view.path === path && isInScope(view, database));

@@ -1,3 +1,6 @@
+// Tests for what surrounds the views of a database: the first use of an empty server, the list of
+// databases, and the app shell (header, menu, search and notifications).
+
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
@@ -11,7 +14,7 @@ suite("first use", () => {
     await assertAccessible(page);
     await page.getByRole("button", { name: "Use sample data" }).click();
     await page.getByRole("button", { name: /Database Northwind/ }).waitFor();
-    // the document count in the footer
+    // The footer shows the document count of the sample data, which is a little over 1,000.
     await page.getByText("1,0", { exact: false }).first().waitFor();
     assert.match(page.url(), /#\/db\/Northwind\/documents$/);
   });
@@ -44,6 +47,7 @@ suite("databases", () => {
     const row = page.getByRole("row", { name: /Shop/ });
     await row.getByLabel("Encrypted").waitFor();
     await assertAccessible(page);
+    // Mock the size on disk: 5 MiB until the page requests the compaction, and 1 MiB afterward.
     let size = 5 << 20;
     await page.route(/Shop\/stats/, async (route) => {
       const response = await route.fetch();
@@ -54,7 +58,7 @@ suite("databases", () => {
     page.on("request", (request) => request.url().endsWith("/admin/compact") && (size = 1 << 20));
     await row.getByRole("button", { name: "Compact" }).click();
     await page
-      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // the same sizes as in the list
+      .getByText("Shop compacted from 5.0 MiB to 1.0 MiB.") // the mocked sizes, which the list shows too
       .first()
       .waitFor();
     await page.unrouteAll({ behavior: "wait" });
@@ -82,6 +86,7 @@ suite("the app shell", () => {
     const studio = await Studio.open(t);
     const page = await studio.page("", { expected: (text) => text.includes("400") });
     await page.getByRole("button", { name: "Create database" }).click();
+    // This makes the dialog request an encryption key, which a server without TLS refuses.
     await page.getByLabel("Encrypt at rest").click();
     await page.getByRole("alert").getByText("this server has no TLS").waitFor();
   });

@@ -6,6 +6,8 @@ import path from "node:path";
 
 import { until } from "../../../test/e2e/nodes.mjs";
 
+// isRejectedRequest matches the console error of a 4xx, 500 or 503 response. Pass it to Studio.page
+// as the option expected.
 export const isRejectedRequest = (text) => /status of (4\d\d|50[03])/.test(text);
 
 export const button = (within, name) => within.getByRole("button", { name, exact: true });
@@ -15,7 +17,8 @@ export const putNote = (studio, id, Text) =>
   studio.call("PUT", `/databases/Northwind/docs?id=${id}`, { Text, "@metadata": { "@collection": "Notes" } });
 export const loadNoteText = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
 
-// waitForProvenBackup waits until the first schedule has passed a restore drill and is idle.
+// waitForProvenBackup waits until the database has a proven backup and its first schedule is idle.
+// A backup is proven once a restore drill has restored it and found the copy equal to the database.
 export const waitForProvenBackup = (studio, db) =>
   until("a proven backup", async () => {
     const { LastProven, Tasks } = await backupStatus(studio, db);
@@ -34,7 +37,7 @@ export async function assertFitsPhone(page) {
 }
 
 // toggleCorruption flips a bit in the largest .part file under folder, and returns the file's name.
-// A second call repairs the file.
+// Such files hold the pages of a snapshot backup. A second call repairs the file.
 export function toggleCorruption(folder) {
   const parts = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(".part"));
   const [[name, content]] = parts.map((name) => [name, readFileSync(path.join(folder, name))]).sort((a, b) => b[1].length - a[1].length);

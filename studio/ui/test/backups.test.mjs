@@ -9,11 +9,15 @@ import { Server } from "../../../test/e2e/server.mjs";
 import { button, toggleCorruption, assertFitsPhone, heading, waitForProvenBackup, backupStatus, isRejectedRequest } from "./backups.mjs";
 import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, Studio, tempDir } from "./browser.mjs";
 
+// MARKUP is a schedule name that is hard to display. If the page rendered it as HTML, it would have
+// an element with the class "hostile".
 const MARKUP = '<b class="hostile">50% 🐦</b>';
 
 test("a backup shows its progress and is canceled; a schedule is edited, verified, disabled and deleted", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true });
+  // The schedule is due only on February 29, so backups run only on request. The rate limit leaves
+  // time to cancel one. The editor does not show MentorNode, and must preserve it.
   const slow = { Name: MARKUP, BackupType: "Snapshot", FullBackupFrequency: "0 0 29 2 *", MaxBytesPerSec: 1024, MentorNode: "A" };
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", { ...slow, LocalSettings: { FolderPath: folder } });
   const page = await studio.page("#/db/Northwind/backups", { expected: isRejectedRequest });
@@ -31,6 +35,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   assert.equal(await page.locator(".hostile").count(), 0);
 
   await page.getByRole("link", { name: "Edit", exact: true }).click();
+  // The hour 25 and an unknown time zone are reported as errors.
   await page.getByLabel("Cron expression of full backups").fill("0 25 * * *");
   await page.locator("p.bad").getByText("25").waitFor();
   await page.getByLabel("Cron expression of full backups").fill("30 3 29 2 *");
@@ -69,6 +74,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
 
 test("a server-wide schedule with a new key is restored on an empty server", skipInMainRun, async (t) => {
   const folder = tempDir(t);
+  // This setting allows encryption on a server without TLS.
   const allowed = "--Security.UnsecuredEncryption.Allowed=true";
   const sourceStudio = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", allowed] });
   await sourceStudio.call("PUT", "/admin/databases?name=Scratch", { DatabaseName: "Scratch" });
@@ -85,7 +91,8 @@ test("a server-wide schedule with a new key is restored on an empty server", ski
   await editor.getByRole("row", { name: /^Scratch No backup schedule/ }).waitFor();
   await assertAccessibleInBothThemes(editor);
   await assertFitsPhone(editor);
-  // the key is kept, although the browser never receives it again
+  // Editing the schedule keeps its key, although the server never sends the key back to the
+  // browser: the first backup of Scratch, made after the edit, is opened with that key below.
   await editor.getByRole("link", { name: "Main" }).click();
   await editor.getByLabel("Scratch").uncheck();
   await button(editor, "Save").click();
@@ -116,6 +123,7 @@ test("a server-wide schedule with a new key is restored on an empty server", ski
   await assertAccessibleInBothThemes(page);
   await assertFitsPhone(page);
 
+  // A restore from a damaged backup fails and names the file. After the repair, it succeeds.
   const name = toggleCorruption(path.join(folder, "Northwind"));
   const dialog = page.getByRole("dialog");
   await button(page, "Restore to this point…").click();
@@ -135,6 +143,7 @@ test("a server-wide schedule with a new key is restored on an empty server", ski
 });
 
 test("a failing target shows its error, and its secret stays on the server", skipInMainRun, async (t) => {
+  // bucket is a fake S3 server that rejects every request.
   const authHeaders = [];
   const bucket = http.createServer((request, response) => {
     authHeaders.push(request.headers.authorization);
@@ -156,6 +165,7 @@ test("a failing target shows its error, and its secret stays on the server", ski
     .getByRole("status")
     .getByText(/InvalidAccessKeyId|No such access key/)
     .waitFor();
+  // The spaces around the access key were trimmed.
   assert.match(authHeaders[0], /Credential=ada\//);
   await button(page, "Save").click();
   await page.getByRole("row", { name: /s3:\/\/vault.* Failing/ }).waitFor();
@@ -175,7 +185,7 @@ test("a failing target shows its error, and its secret stays on the server", ski
   assert.doesNotMatch(JSON.stringify(await backupStatus(studio)), /lovelace/);
 });
 
-test("starts a backup on another node, and lists the copies left by removing a replica", skipInMainRun, async (t) => {
+test("a backup runs on another node; before a replica is removed, a dialog lists those that stay", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true });
   const second = await Server.start(t, ["--RunInMemory=true", "--join", studio.url]);

@@ -13,10 +13,12 @@ import { chromium } from "playwright-core";
 
 import { Server, tempDir } from "../../../test/e2e/server.mjs";
 
+// AXE is the source of axe-core, the accessibility checker that assertAccessible runs in the page.
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const SCREENSHOT_DIR = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
 const BROWSER_NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
-// The last flag gives this machine a host name that pages don't recognize as loopback.
+// The last flag resolves db.rookery.test to this machine. Under that name, a page cannot know that
+// it is talking to a loopback address, so tests can see how the Studio treats a remote server.
 const FLAGS = ["--disable-background-networking", "--disable-sync", "--host-resolver-rules=MAP db.rookery.test 127.0.0.1"];
 
 // browserPath returns the browser named by ROOKERY_BROWSER, or else the first one on PATH.
@@ -37,24 +39,28 @@ export function browserPath() {
 
 export { tempDir };
 
+// Studio is a server together with a browser that opens pages of its Studio.
 export class Studio {
-  // open starts a server and a browser, and stops both when the suite t ends.
+  // open starts a server and a browser, and stops both when the test t ends.
   //
-  // The option sample loads the sample data into the database Northwind, and args are the server's
-  // settings. With secured, the server uses TLS, and call authenticates as its first administrator.
+  // With the option sample, it loads the sample data into the database Northwind. args are the
+  // arguments of the server; passing any replaces the default, which keeps the data in memory. With
+  // secured, the server uses TLS and has its data directory in studio.dir, and studio.call
+  // authenticates with the certificate of the first administrator.
   static async open(t, { sample = false, secured = false, args = ["--RunInMemory=true"] } = {}) {
     const studio = new Studio();
-    // close before the server stops, or the pages would log errors
+    // The hooks run in the order of their registration. The browser must close before the server
+    // stops, or the pages would log connection errors.
     t.after(() => studio.browser?.close());
     if (secured) {
       studio.dir = tempDir(t);
       args = ["--secure", "--ServerUrl=https://127.0.0.1:0", `--DataDir=${studio.dir}`, ...args];
     }
-    // generating an RSA key takes a random amount of time
+    // A secured server gets more time to start, because the time to generate an RSA key varies.
     studio.server = await Server.start(t, args, secured ? { startMs: 60_000 } : {});
     studio.url = studio.server.url;
     studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
-    // registered last, because the hooks after a failing one are skipped
+    // This check is registered last, because the hooks after a failing one are skipped.
     t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
     if (sample) {
       await studio.call("PUT", "/admin/databases?name=Northwind", { DatabaseName: "Northwind" });
@@ -63,7 +69,8 @@ export class Studio {
     return studio;
   }
 
-  // openBrowserOnly starts only a browser. The test starts its own servers afterward, and sets url.
+  // openBrowserOnly starts only a browser. The test starts its own servers afterward, sets
+  // studio.url, and must check studio.errors itself.
   static async openBrowserOnly(t) {
     const studio = new Studio();
     studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
@@ -71,9 +78,10 @@ export class Studio {
     return studio;
   }
 
-  errors = []; // the console errors of all pages
+  errors = []; // the unexpected console errors and the uncaught exceptions of all pages
 
-  // call sends a request directly to the server, bypassing the browser.
+  // call sends a request with a JSON body directly to the server, bypassing the browser. It returns
+  // the parsed response, and fails the test if the status is not 2xx.
   async call(method, route, body) {
     const content = body === undefined ? undefined : JSON.stringify(body);
     const response = await (this.dir ? this.#asAdmin(method, route, content) : fetch(this.url + route, { method, body: content }));
@@ -82,12 +90,13 @@ export class Studio {
     return text === "" ? undefined : JSON.parse(text);
   }
 
-  // file returns one of the certificate files of a secured server.
+  // file returns the content of one of the certificate files of a secured server.
   file(name) {
     return readFileSync(path.join(this.dir, "certificates", name));
   }
 
-  // This uses https.request, because fetch does not support client certificates.
+  // #asAdmin sends a request with the certificate of the first administrator. It uses
+  // https.request, because fetch does not support client certificates.
   async #asAdmin(method, route, body = "") {
     const pem = this.file("admin.pem");
     const options = { method, ca: this.file("ca.pem"), cert: pem, key: pem, headers: { "Content-Length": Buffer.byteLength(body) } };
@@ -101,16 +110,21 @@ export class Studio {
     return new Response(content.length ? content : null, { status: response.statusCode });
   }
 
-  // key creates an API key: key("ada", { Northwind: "Read" }), key("ops", "Operator").
+  // key creates an API key for an account, and returns the response, with Id and Key. permissions
+  // is either the access per database or a security clearance, as in key("ada", { Northwind: "Read"
+  // }) and key("ops", "Operator"). The key is named "first", unless properties has another Name.
   key(Account, permissions, properties = {}) {
     const grant =
       typeof permissions === "string" ? { SecurityClearance: permissions } : { SecurityClearance: "ValidUser", Permissions: permissions };
     return this.call("POST", "/admin/api-keys", { Account, Name: "first", ...grant, ...properties });
   }
 
-  // page opens the Studio at a URL hash such as "#/databases", after calling prepare(page). A
-  // console error fails the test unless expected(text) returns true. The browser has a client
-  // certificate ({ pfx }, or { cert, key } as PEM), a session from an API key, or neither.
+  // page opens the Studio at a URL hash such as "#/databases", after calling prepare(page). Each
+  // page has its own browser context, and so its own cookies. A console error fails the test unless
+  // expected(text) returns true; the browser logs such an error for every rejected request.
+  //
+  // The option certificate gives the browser a client certificate ({ pfx }, or { cert, key } as
+  // PEM). The option key signs it in with that API key.
   async page(
     hash = "",
     { theme = "light", expected = () => false, width = 1280, height = 800, prepare = () => {}, certificate, key } = {},
@@ -164,8 +178,9 @@ export async function assertAccessibleInBothThemes(page) {
   }
 }
 
-// setEditorText replaces the text of an editor. It deletes the old text first, because the browser
-// would copy its style inline to the new text, which the Content Security Policy forbids.
+// setEditorText replaces the text of the editor with the given label. It deletes the old text
+// first, because the browser would otherwise copy the style of the old text into an inline style of
+// the new text, which the Content Security Policy forbids.
 export async function setEditorText(page, label, text) {
   await page.getByRole("textbox", { name: label }).press("Control+a");
   await page.keyboard.press("Delete");
@@ -181,5 +196,6 @@ export async function saveScreenshot(page, name) {
   await page.screenshot({ path: path.join(SCREENSHOT_DIR, `${name}.png`) });
 }
 
-/** Options for a test that runs in "npm test" but is skipped in "npm run test:main". */
+// skipInMainRun holds the options for a test that runs in "npm test", but is skipped in
+// "npm run test:main", the shorter run that covers only the main features.
 export const skipInMainRun = { skip: process.env.npm_lifecycle_event === "test:main" && "not one of the main paths" };

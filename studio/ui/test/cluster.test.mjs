@@ -11,6 +11,7 @@ suite("cluster", () => {
     await page.getByText(`rookery serve --join ${studio.url}`).waitFor();
     await assertAccessibleInBothThemes(page);
 
+    // Node B joins through the command line, and node C is added in the dialog.
     const second = await Server.start(t, ["--RunInMemory=true", "--join", studio.url]);
     await page.getByRole("heading", { name: "Both nodes are up" }).waitFor();
     const third = await Server.start(t, ["--RunInMemory=true"]);
@@ -23,6 +24,7 @@ suite("cluster", () => {
     await dialog.getByRole("button", { name: "Add node" }).click();
     await page.getByRole("heading", { name: "All 3 nodes are up" }).waitFor();
 
+    // A new database has a replica on every node by default. Northwind still has only one.
     const northwind = page.getByRole("row").filter({ hasText: "Northwind" });
     await northwind.getByText("One replica").waitFor();
     await page.goto(`${studio.url}/studio/#/databases`);
@@ -46,6 +48,7 @@ suite("cluster", () => {
     await northwind.getByText("One replica").waitFor({ state: "detached" });
     await assertAccessibleInBothThemes(page);
 
+    // While B is down, the other replicas of Northwind hold a pending write for it.
     await second.kill();
     await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
     await page.getByRole("row").filter({ hasText: "Away" }).waitFor();
@@ -64,6 +67,8 @@ suite("cluster", () => {
     await other.close();
     await assertAccessibleInBothThemes(page);
 
+    // With B down, A alone would be no majority of A and B, so removing C needs a second
+    // confirmation.
     await page.getByRole("button", { name: "Remove node C" }).click();
     await page.getByRole("dialog", { name: "Remove node C?" }).getByRole("textbox").fill("C");
     await page.keyboard.press("Enter");

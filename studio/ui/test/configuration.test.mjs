@@ -18,6 +18,8 @@ test("pages that configure a database", async (t) => {
     }
     const employees = page.getByRole("region", { name: "Policies of Employees" });
     for (const _ of ["ByHour", "ByDay"]) await employees.getByRole("button", { name: "Add rollup" }).click();
+    // Raw entries that are kept for only a minute would be deleted before the hourly rollup has
+    // read them, so the server rejects this configuration.
     await employees.getByLabel("Unit: Retention of raw entries").selectOption("minute");
     await save(page);
     await page.getByRole("dialog").getByText("Raw entries in Employees older than 1 minute").waitFor();
@@ -28,7 +30,7 @@ test("pages that configure a database", async (t) => {
     await employees.getByLabel("Unit: Retention of raw entries").selectOption("year");
     await employees.getByRole("alert").waitFor({ state: "detached" });
     await employees.getByLabel("Retention of raw entries", { exact: true }).fill("50");
-    await page.getByLabel("Apply policies every").fill("0.02");
+    await page.getByLabel("Apply policies every").fill("0.02"); // minutes; stored as one second
     await page.getByRole("button", { name: "Add names" }).click();
     await page.getByLabel("Collection", { exact: true }).fill("Employees");
     await page.getByLabel("Time series", { exact: true }).fill("Location");
@@ -95,6 +97,7 @@ test("pages that configure a database", async (t) => {
 
   await t.test("an analyzer is tested, saved, used, changed and deleted", async () => {
     const page = await studio.page("#/db/Northwind/analyzers", { expected: (text) => text.includes("status of 500") });
+    // terms locates the list of terms if its items, joined without a separator, equal text.
     const terms = (text) => page.getByRole("list", { name: "Terms" }).filter({ hasText: new RegExp(`^${text}$`) });
     const analyzerDefinition = (...Filters) => JSON.stringify({ Tokenizer: "Whitespace", Filters });
     await page.getByText("No custom analyzers yet").waitFor();
@@ -121,7 +124,7 @@ test("pages that configure a database", async (t) => {
     await page.goto(`${studio.url}/studio/#/db/Northwind/analyzer`);
     await page.getByLabel("Name").fill("FOLDED");
     await page.getByText("Folded already exists").waitFor();
-    await page.getByLabel("Name").fill("Standard");
+    await page.getByLabel("Name").fill("Standard"); // the name of a built-in analyzer
     await save(page);
     await page.getByText("Not saved.").waitFor();
     await page.getByLabel("Name").fill("Shared");

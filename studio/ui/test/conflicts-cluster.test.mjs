@@ -1,4 +1,5 @@
-// Real conflicts: each of two replicas accepts writes while the other one is down.
+// Tests the Conflicts view with real conflicts: each of two replicas accepts writes while the other
+// one is down.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,20 +9,24 @@ import { Studio, setEditorText } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Shop";
+// IDS has one document for each way of resolving a conflict that the test tries below.
 const IDS = ["proposal", "typed", "copied", "used", "deleted", "kept", "raced", "edited"].map((name) => `carts/${name}`);
 
-test("every path through the Conflicts view ends in a saved document", async (t) => {
+test("each way of resolving a conflict saves or deletes the document as the user chose", async (t) => {
   const studio = await Studio.openBrowserOnly(t);
   const [a, b] = await startCluster(t);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
   studio.url = a.url;
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop", Topology: { Members: ["A", "B"] } });
   await studio.call("POST", "/admin/replication/conflicts/solver?name=Shop", { ResolveToLatest: false });
+  // send repeats a request to a node until it succeeds. With GET, it waits until the node has the
+  // document.
   const send = (node, method, route, body) =>
     until(`${node.tag} accepts ${route}`, async () => (await fetch(node.url + DB + route, { method, body })).ok);
   const put = (node, id, fields) => send(node, "PUT", `/docs?id=${id}`, `{${fields},"@metadata":{"@collection":"Carts"}}`);
   for (const id of IDS) await put(a, id, '"Item":"none"');
   await send(b, "GET", `/docs?id=${IDS.at(-1)}`);
+  // A writes "tea" while B is down. Then B writes "milk", or deletes the document, while A is down.
   await b.kill();
   for (const id of IDS) await put(a, id, '"Item":"tea","Price":3.50');
   await send(a, "PUT", "/attachments?id=carts/proposal&name=note.txt", "hello");
@@ -36,19 +41,22 @@ test("every path through the Conflicts view ends in a saved document", async (t)
 
   const page = await studio.page("#/db/Shop/conflicts", { expected: (text) => /status of (400|409)/.test(text) });
   const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
+  // The view lists the newest version first, so version 1 is the one that B wrote or deleted.
   const version = (n) => page.getByRole("region", { name: `Version ${n}` });
   const open = async (id) => {
     await page.getByRole("navigation", { name: "Documents in conflict" }).getByRole("link", { name: id }).click();
     await page.locator("b", { hasText: id }).waitFor();
     await page.getByRole("textbox", { name: "Resolved version" }).waitFor();
   };
-  // assertSaved waits until the other replica has the document too, and matches it against pattern.
+  // assertSaved waits until the resolved document can be loaded from B too, and then matches its
+  // JSON on A against pattern.
   const assertSaved = async (id, pattern) => {
     await page.getByText(`Conflict in ${id} resolved.`).waitFor();
     await send(b, "GET", `/docs?id=${id}`);
     assert.match(await (await fetch(`${a.url}${DB}/docs?id=${id}`)).text(), pattern);
   };
 
+  // The view proposes a merge of the versions, which has the fields and the attachment of both.
   await open("carts/proposal");
   await assertLayout(page);
   await click("Resolve and save");
@@ -77,15 +85,18 @@ test("every path through the Conflicts view ends in a saved document", async (t)
   await click("Resolve and save");
   await assertSaved("carts/used", /"Item":"milk","City":"Graz","@metadata"/);
 
+  // Using the version that is a deletion deletes the document.
   await open("carts/deleted");
   await click("Use this version", version(1));
   await click("Delete", page.getByRole("dialog"));
   await page.getByText("carts/deleted deleted.").waitFor();
 
+  // If one version is a deletion, the proposal is the other version.
   await open("carts/kept");
   await click("Resolve and save");
   await assertSaved("carts/kept", /"Item":"tea"/);
 
+  // A document can also be deleted if neither version is a deletion.
   await open("carts/edited");
   await click("Delete document");
   await click("Delete", page.getByRole("dialog"));

@@ -9,6 +9,9 @@ test("conflicts are resolved by hand and by script", async (t) => {
   const studio = await Studio.open(t);
   const db = "/databases/Shop";
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
+  // importConflict creates a conflict on a single node, by importing a dump with a version that
+  // another node is supposed to have written. A null Doc is a deletion. The change vector ends in a
+  // made-up database ID of 22 characters.
   const importConflict = async (Id, node, Doc) => {
     const Conflicts = [
       { Id, Collection: "Carts", LastModified: "2026-01-02T03:04:05.0000000Z", ChangeVector: `${node}:7-${node.repeat(21)}A`, Doc },
@@ -28,6 +31,7 @@ test("conflicts are resolved by hand and by script", async (t) => {
   const click = (name) => page.getByRole("button", { name, exact: true }).click();
 
   await page.getByText("The versions differ in Item").waitFor();
+  // A third version arrives while the view is open, so the first attempt to save is rejected.
   await importConflict("carts/1", "C", null);
   await click("Resolve and save");
   await page.getByText(/The conflict has changed/).waitFor();
@@ -48,5 +52,7 @@ test("conflicts are resolved by hand and by script", async (t) => {
   await page.getByText("No conflicts.").waitFor();
   assert.equal(await item("carts/2"), "milk,tea");
 
+  // Resolving a conflict saves the conflicting versions as revisions, which the Storage view
+  // counts.
   await (await studio.page("#/db/Shop/storage")).getByText("4 conflict revisions").waitFor();
 });

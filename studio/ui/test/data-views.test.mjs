@@ -1,3 +1,6 @@
+// Tests for the smaller views of the data in a database: the revisions bin, compare-exchange
+// values, identities and conflicts.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
@@ -48,6 +51,7 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
     await page.getByRole("button", { name: "limit" }).click();
     await page.getByRole("dialog").getByText("3.50").waitFor();
     await assertAccessible(page);
+    // Another client changes the value while the dialog is open.
     const [{ Index }] = JSON.parse(await fetchText("/cmpxchg?key=limit")).Results;
     await fetch(`${studio.url}${db}/cmpxchg?key=limit&index=${Index}`, { method: "PUT", body: '{"Object":1}' });
     await replaceText(page, "4.50");
@@ -82,8 +86,8 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
   await t.test("versions of a document in conflict are merged", async (t) => {
     const page = await open("conflicts");
     await page.getByText("No conflicts.").waitFor();
-    // A single node cannot produce conflicts, so the responses are mocked as the API describes
-    // them.
+    // Writes to a single node never conflict, so the list of conflicts is mocked until the page
+    // saves the resolved document. That write goes to the real server.
     const version = (node, second, doc) =>
       `{"Id":"notes/9","LastModified":"2026-01-02T03:04:0${second}.0000000Z","ChangeVector":"${node}:7-AAAAAAAAAAAAAAAAAAAAAA","Doc":${doc}}`;
     const versions = [
@@ -97,7 +101,8 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
         ? route.continue()
         : route.fulfill({ contentType: "application/json", body: `{"TotalResults":2,"Results":[${versions}],"LargestEtag":9}` }),
     );
-    await page.route(/\/docs\?/, (route) => route.continue({ headers: {} })); // the server does not have the versions that If-Match names
+    // Drop the headers, because If-Match names the mocked versions, which the server does not have.
+    await page.route(/\/docs\?/, (route) => route.continue({ headers: {} }));
     await page.reload();
     await page.getByText("The versions differ in Text, City, Price").waitFor();
     await assertAccessible(page);

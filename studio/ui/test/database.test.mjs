@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { assertAccessibleInBothThemes, Studio } from "./browser.mjs";
 
-test("a database shows its operations, statistics and settings", async (t) => {
+test("the views for the operations, statistics, revisions and settings of a database", async (t) => {
   const studio = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", "--Cluster.OperationTimeoutInSec=17"] });
 
   await t.test("running operations of any client are listed, and can be canceled", async () => {
@@ -45,7 +45,7 @@ test("a database shows its operations, statistics and settings", async (t) => {
       .waitFor();
   });
 
-  await t.test("revisions are kept as configured", async () => {
+  await t.test("revisions and expiration are configured, and the next write creates a revision", async () => {
     let page = await studio.page("#/db/Northwind/document?id=regions/1-A&tab=revisions");
     await page.getByRole("link", { name: "Configure revisions" }).click();
     await page.getByLabel("Add a collection").selectOption("Regions");
@@ -72,9 +72,10 @@ test("a database shows its operations, statistics and settings", async (t) => {
       // caused by the invalid value, and by statistics requests while the database reloads
       expected: (text) => /400|503/.test(text),
     });
+    // The row has the value, the default and the source of the value.
     await page.getByRole("row", { name: /^Cluster.OperationTimeoutInSec .* 17 15 Command line/ }).waitFor();
     await assertAccessibleInBothThemes(page);
-    await page.getByRole("searchbox").fill(""); // a long list
+    await page.getByRole("searchbox").fill(""); // check the accessibility of the full list too
     await page.getByRole("row", { name: /^DataDir/ }).waitFor();
     await assertAccessibleInBothThemes(page);
 
@@ -94,6 +95,7 @@ test("a database shows its operations, statistics and settings", async (t) => {
     await page.getByText("Northwind reloaded").waitFor();
     await page.getByRole("row", { name: /^Patching.MaxStepsForScript .* 10 10000 This database/ }).waitFor();
     await assertAccessibleInBothThemes(page);
+    // A loop of 20 iterations exceeds the new limit of 10 steps.
     const script = { Patch: { Script: "for (let i = 0; i < 20; i++);" } };
     await fetch(`${studio.url}/databases/Northwind/docs?id=orders/1-A`, { method: "PATCH", body: JSON.stringify(script) }).then(
       async (response) => {

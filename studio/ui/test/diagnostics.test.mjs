@@ -28,7 +28,7 @@ suite("running queries", () => {
 });
 
 suite("the storage report", () => {
-  test("adds up to the files on disk, and drills down to trees", async (t) => {
+  test("draws areas in proportion to sizes, drills down to trees, and lists open snapshots", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
     const page = await studio.page("#/db/Northwind/storage");
     await page.getByRole("row", { name: /Orders\/ByCompanyName/ }).waitFor();
@@ -36,7 +36,9 @@ suite("the storage report", () => {
     await page.getByRole("cell", { name: "Documents", exact: true }).getByRole("link").click();
     await page.getByRole("row", { name: /^Journals/ }).waitFor();
 
-    // The areas of the treemap are proportional to the sizes.
+    // The areas of the treemap are proportional to the sizes. This is checked for the journals,
+    // within 2% of the whole map. Each box is drawn one pixel smaller than its share, to leave a
+    // gap.
     const boxes = await page
       .locator(".map .box:not(.inner)")
       .evaluateAll((list) => list.map((box) => ({ area: (box.offsetWidth + 1) * (box.offsetHeight + 1), name: box.title.split(":")[0] })));
@@ -59,7 +61,7 @@ suite("the storage report", () => {
     await secondPage.goto(`${studio.url}/studio/#/storage`);
     await secondPage.getByRole("row", { name: /^Northwind/ }).waitFor();
 
-    // The view lists the clients that keep journals on the disk.
+    // An open snapshot holds back disk space once a later write is made, and the view lists it.
     await studio.call("POST", "/databases/Northwind/snapshots?seconds=30");
     await studio.call("PUT", "/databases/Northwind/docs?id=newer", { Text: "x" });
     await secondPage.goto(`${studio.url}/studio/#/db/Northwind/storage`);
@@ -70,7 +72,7 @@ suite("the storage report", () => {
 });
 
 suite("memory", () => {
-  test("is broken down by use, with history from before the view was opened", async (t) => {
+  test("is broken down by use and charted, and the server keeps its history", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
     const page = await studio.page("#/memory?minutes=15");
     await page.getByRole("row", { name: /Heap in use/ }).waitFor();
@@ -99,7 +101,7 @@ suite("the debug package", () => {
     await file("databases/Shop/stats.json").waitFor();
     await assertAccessible(page);
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Download" }).click()]);
-    // file names are not compressed
+    // A ZIP archive stores file names uncompressed, so they can be found in its bytes.
     const archive = readFileSync(await download.path()).toString("latin1");
     for (const name of await page.locator("td.mono").allInnerTexts()) assert.ok(archive.includes(name), `${name} is missing`);
     assert.ok(!archive.includes("databases/Northwind/"), "the archive contains a database that was not selected");
@@ -111,7 +113,7 @@ suite("the debug package", () => {
 });
 
 suite("the overview", () => {
-  test("counts live activity", async (t) => {
+  test("updates the document count live, and has a chart of the writes", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/overview");
     const metric = (name) => page.locator("dl div", { hasText: name }).locator("dd");

@@ -1,3 +1,5 @@
+// Tests for the view of a single document. documents.test.mjs tests the list of documents.
+
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -41,7 +43,7 @@ test("document", async (t) => {
       page,
       '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":[1,2],"@metadata":{"@collection":"Notes"}}',
     );
-    // the error referred to the previous text
+    // The error disappears, because it referred to the previous text.
     await page.getByRole("alert").waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Format" }).click();
     await page.getByText("[1, 2]").waitFor();
@@ -53,7 +55,7 @@ test("document", async (t) => {
     await assertAccessible(page);
   });
 
-  await t.test("a concurrent change is resolved by the user who saves last", async (t) => {
+  await t.test("a concurrent change is shown, and is overwritten only if the user chooses to", async (t) => {
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
     await put("notes/1", '{"Who":"others","@metadata":{"@collection":"Notes"}}');
@@ -69,7 +71,7 @@ test("document", async (t) => {
     await page.getByText("Unsaved").waitFor({ state: "detached" });
     assert.match(await fetchText("notes/1"), /"me"/);
 
-    // A click does not discard unsaved changes.
+    // Following a link asks for confirmation before it discards unsaved changes.
     await replaceText(page, "{}");
     await page.getByRole("link", { name: "Notes" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
@@ -120,7 +122,9 @@ test("document", async (t) => {
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
     await panel.getByRole("gridcell", { name: "123.25" }).waitFor({ state: "detached" });
 
-    // One entry is edited. When several are deleted, the entries between them stay.
+    // Row 2 is edited, and then rows 1 and 3 are deleted, which must leave the entry between them.
+    // The grid shows the newest entry first, so these rows are the last three of entries(). select
+    // toggles the selection of a row.
     const select = (row) => panel.getByRole("checkbox", { name: `Select row ${row}`, exact: true }).click();
     const entries = async () => (await studio.call("GET", "/databases/Northwind/timeseries?docId=employees/1-A&name=HeartRate")).Entries;
     const originalEntries = await entries();

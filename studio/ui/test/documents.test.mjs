@@ -42,7 +42,7 @@ test("documents", async (t) => {
     const page = await studio.page(documentsUrl("Orders"), { theme: "dark" });
     await page.getByRole("button", { name: "Columns" }).click();
     await page.getByRole("checkbox", { name: "Company" }).uncheck();
-    // the field is suggested
+    // Nested fields are among the suggestions of "Add a field".
     await page.locator('#fields option[value="ShipTo.City"]').waitFor({ state: "attached" });
     await page.getByLabel("Add a field").fill("ShipTo.City");
     await page.getByRole("button", { name: "Add" }).click();
@@ -67,10 +67,12 @@ test("documents", async (t) => {
     const lines = readFileSync(await (await download).path(), "utf8")
       .trim()
       .split(/\r?\n/);
+    // The CSV file has a header and two rows. An apostrophe precedes each "@" at the start of a
+    // cell, so that a spreadsheet does not take the cell for a formula.
     assert.equal(lines.length, 3, lines.join("\n"));
     assert.match(lines[0], /^'@id,Name,.*'@metadata\.@last-modified$/);
 
-    // A JSON export can be imported again.
+    // A JSON Lines export has the selected documents, with their IDs in the metadata.
     await page.getByRole("button", { name: "Export" }).click();
     await page.getByLabel("JSON Lines").check();
     const second = page.waitForEvent("download");

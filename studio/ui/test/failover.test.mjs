@@ -8,6 +8,7 @@ import { startCluster, until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
 import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
+// These settings make the cluster react to a lost node within seconds.
 const SHORT_TIMEOUT_ARGS = [
   "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
   "--Cluster.TimeBeforeMovingToRehabInSec=2",
@@ -16,8 +17,8 @@ const SHORT_TIMEOUT_ARGS = [
 ];
 const isUnreachableError = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
 
-// waitForAgreement waits until the page shows what the API reports, and that state satisfies
-// condition. It returns the state.
+// waitForAgreement waits until readPage and readApi return equal values, and that value satisfies
+// condition. It returns the value. what describes the awaited state in the failure message.
 async function waitForAgreement(what, readPage, readApi, condition = () => true) {
   let both;
   await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([readPage(), readApi()]))) && condition(both[1])).catch(
@@ -26,6 +27,9 @@ async function waitForAgreement(what, readPage, readApi, condition = () => true)
   return both[1];
 }
 
+// readDiagram returns what the diagram of the Cluster view shows: the tag of the leader, the label
+// of the term, the state of each node by tag (see getNodeState in cluster.ts), and the owner of
+// each task by "DATABASE/TASK".
 const readDiagram = (page) =>
   page.evaluate(() => {
     const all = (key, value) =>
@@ -39,7 +43,8 @@ const readDiagram = (page) =>
     };
   });
 
-// cells returns the texts of some columns of the page's first table.
+// cells returns, for each row of the page's tables, the texts of the cells with the given indexes.
+// It skips the rows with the class "details".
 const cells = (page, ...columns) =>
   page
     .locator("table.plain tbody tr:not(.details), tr:has(> .task)")
@@ -52,6 +57,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   studio.url = a.url;
   const status = () => studio.call("GET", "/admin/cluster/status");
   const tasks = async () => (await studio.call("GET", "/admin/cluster/tasks")).Tasks;
+  // readApi returns what readDiagram should return, according to the API.
   const readApi = async () => {
     const { Leader, Term, Nodes } = await status();
     const nodeState = (n) => (n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "sick" : n.Draining ? "draining" : "up");
@@ -75,6 +81,8 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   const confirm = (name) => page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
   const waitForDiagram = (what, condition) => waitForAgreement(what, () => readDiagram(page), readApi, condition);
   const allUp = (state) => state.leader && Object.values(state.nodes).join() === "up,up,up";
+  // checkView waits for the one-time animations to end, and checks the accessibility of the view.
+  // With a name, it also saves a screenshot for the manual.
   const checkView = async (name) => {
     await page.evaluate(() =>
       Promise.allSettled(
@@ -87,6 +95,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     if (name) await saveScreenshot(page, name);
     await assertAccessibleInBothThemes(page);
   };
+  // There are four tasks: expiration and refresh in each of the two databases.
   await waitForDiagram("all nodes are up", (state) => allUp(state) && Object.keys(state.owners).length === 4);
 
   await t.test("a task is paused, restarted and assigned to a node", async () => {
@@ -101,6 +110,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await confirm("Save");
     const rows = await waitForAgreement(
       "B owns the task",
+      // These columns are Task, State and Owner.
       async () => (await cells(page, 1, 3, 0)).map(([task, ...rest]) => [task.split(/\s/)[0], ...rest]),
       async () =>
         (await tasks()).filter((t) => t.Database === "Ledger").map((t) => [t.Name, t.State, t.Owner ? `${t.Owner} ${t.Why}` : "None"]),
@@ -118,7 +128,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await page.reload(); // clear the notifications
     await visit("cluster");
     await click("Resume observer");
-    await click("Demote node C"); // so that only B can become the leader
+    await click("Demote node C"); // C becomes a watcher, so A can hand over only to B
     await page.getByRole("row").filter({ hasText: "Watcher" }).waitFor();
     if ((await status()).Leader !== "B") await click("Hand over leadership");
     await waitForDiagram("B leads", (state) => state.leader === "B");
@@ -144,6 +154,8 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
 
   await t.test("the killed node's replica moves to rehab, and is replaced", async () => {
     await visit("db/Shop/replicas");
+    // waitForReplicas waits until the replicas of Shop are as in want. Each replica is written as
+    // its node, its role and, if it has one, its mentor, as in "B Rehab A".
     const waitForReplicas = (what, want) =>
       waitForAgreement(
         what,
@@ -211,6 +223,9 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   });
 
   await t.test("events survive the kill of their node, and are rendered as text", async () => {
+    // Each failed attempt to add a node is logged as a refusal that quotes the cause: a URL that is
+    // markup, or a server with a different election timeout (777). The repeated attempt must not be
+    // listed twice.
     const markup = "<img src=x onerror=alert(1)>";
     const other = await Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=777"]);
     for (const url of [markup, markup, other.url])
@@ -236,7 +251,8 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   });
 });
 
-// States that real nodes on one machine cannot reach are injected into the response of one node.
+// These states cannot be produced with real nodes on one machine, so the test mocks the cluster
+// status, starting from that of a single server.
 test("the page shows a one-way partition, an unhealthy node, differing settings and a pending upgrade", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const status = await studio.call("GET", "/admin/cluster/status");

@@ -1,3 +1,5 @@
+// Tests that charts start with the history that the server has kept, instead of starting empty.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
@@ -6,8 +8,9 @@ import { Studio } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
 
-// readChartValues moves the pointer along a chart, and returns the legend's values for the first
-// line.
+// readChartValues moves the pointer across a chart from left to right, and returns the values that
+// the legend shows for the first data series. The classes .u-over (the plot area) and .u-value (a
+// value in the legend, where the first is the time) belong to uPlot, the chart library.
 async function readChartValues(page, title) {
   const chart = page.getByRole("img", { name: `${title} over time` });
   await chart.scrollIntoViewIfNeeded();
@@ -26,7 +29,7 @@ test("charts show what happened before they were opened", async (t) => {
   await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Notes", Maps: ["map('Notes', n => ({ N: n.N }))"] }] });
   const countSamples = async () => (await studio.call("GET", `${DB}/subscriptions/history?name=Notes`)).Results.length;
   async function waitForSample() {
-    // the server takes a sample every five seconds
+    // Wait for the next sample of the subscription. The server takes one every five seconds.
     for (const before = await countSamples(); (await countSamples()) === before;) await setTimeout(500);
   }
   await waitForSample();
@@ -35,6 +38,7 @@ test("charts show what happened before they were opened", async (t) => {
   await waitForSample();
   await waitForSample();
 
+  // openWithHistory opens a view, and waits for the response whose URL matches the pattern history.
   const openWithHistory = async (hash, history) => {
     let loaded;
     const page = await studio.page(hash, { prepare: (page) => void (loaded = page.waitForResponse(history)) });
@@ -44,13 +48,14 @@ test("charts show what happened before they were opened", async (t) => {
 
   await t.test("traffic", async () => {
     const page = await studio.page("#/db/Northwind/traffic?kind=write");
-    // including the requests that created the database
+    // There are the 200 document writes, and the few requests that set up the database.
     await page.getByRole("img", { name: /^20\d requests in 1 min/ }).waitFor();
     await page.getByLabel("Kind").selectOption("Queries");
     await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
     await studio.call("POST", `${DB}/queries`, { Query: "from Notes limit 1" });
     await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor();
-    await page.getByLabel("Filter").fill("limit 1"); // the server's totals have no query texts
+    // The history has no query texts, so a text filter counts only the query that was seen live.
+    await page.getByLabel("Filter").fill("limit 1");
     await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
   });
 

@@ -1,10 +1,12 @@
+// Tests that markup and scripts in stored data are displayed as text (no cross-site scripting).
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Studio } from "./browser.mjs";
 
-// Stored data may contain markup with scripts. Every view must show it as text; a view that
-// rendered it as HTML would contain elements with this class.
+// Every view must show MARKUP as text. A view that rendered it as HTML would contain elements with
+// the class "hostile". If its script ran, the title of the page would be "1".
 const MARKUP = '<b class="hostile">x</b><img class="hostile" src="x" onerror="document.title=1">';
 const ENCODED_MARKUP = encodeURIComponent(MARKUP);
 const ID = `notes/${MARKUP}`;
@@ -35,7 +37,8 @@ test("markup in documents is shown, and never run", async (t) => {
   const Appends = [1, 2, 3].map((n) => ({ Timestamp: `2026-01-0${n}T00:00:00Z`, Values: [n], Tag: MARKUP }));
   await studio.call("POST", `/databases/Notes/timeseries?docId=${id}`, { Name: MARKUP, Appends });
 
-  // Opening an HTML attachment runs no script either.
+  // An HTML attachment that is opened directly is rendered, but its script must not run. The ".."
+  // leads out of /studio/, to the URL of the attachment.
   const attachment = `/databases/Notes/attachments?id=${id}&name=${ENCODED_MARKUP}`;
   const opened = await studio.page(`..${attachment}`, { expected: (text) => /Content Security Policy|status of 400/.test(text) });
   await opened.locator(".hostile").first().waitFor({ state: "attached" });
@@ -60,6 +63,7 @@ test("markup in documents is shown, and never run", async (t) => {
   ];
   for (const view of views) {
     const page = await studio.page(view, { expected: (text) => text.includes("status of 400") });
+    // Wait until the view shows the markup as text, except in the two views that do not display it.
     if (!/traffic|bin/.test(view)) await page.getByText("<b class=").or(page.getByText("hostile")).first().waitFor();
     await page.waitForLoadState("networkidle");
     assert.equal(await page.locator(".hostile").count(), 0, view);
@@ -67,8 +71,9 @@ test("markup in documents is shown, and never run", async (t) => {
   }
 });
 
-// Script payloads that each call ran(), combined with each way of breaking out of the surrounding
-// context.
+// Each of SCRIPTS tries to call ran(), which recordIncidents defines. Each of BREAKOUTS tries to
+// end the attribute, comment or element in which a page might place the text. CORPUS has every
+// script after every breakout.
 const SCRIPTS = [
   "<script>ran()</script>",
   "<img src=x onerror=ran()>",
@@ -91,12 +96,13 @@ const SCRIPTS = [
   "javascript:ran()",
   "{ran()}${ran()}{{ran()}}",
 ];
-const ESCAPES = ["", '"', "'", '">', "'>", "-->", "</script>", "</title>", "</textarea>", "]]></pre>"];
-const CORPUS = ESCAPES.flatMap((escape) => SCRIPTS.map((script) => escape + script));
+const BREAKOUTS = ["", '"', "'", '">', "'>", "-->", "</script>", "</title>", "</textarea>", "]]></pre>"];
+const CORPUS = BREAKOUTS.flatMap((breakout) => SCRIPTS.map((script) => breakout + script));
 
-// watch records the scripts that ran, and those that only the Content Security Policy blocked. The
-// Studio must not rely on the policy.
-const watch = (page) =>
+// recordIncidents makes a page record in the global list incidents each script that ran, and each
+// that the Content Security Policy blocked. A blocked script counts too, because the Studio must
+// not rely on the policy.
+const recordIncidents = (page) =>
   page.addInitScript(() => {
     globalThis.incidents = [];
     globalThis.ran = () => incidents.push("ran");
@@ -105,6 +111,8 @@ const watch = (page) =>
     );
   });
 
+// assertHarmless fails if the page has recorded an incident, or has an element that could run a
+// script. where is the failure message.
 async function assertHarmless(page, where) {
   const activeElements = await page
     .locator("body *")
@@ -134,7 +142,7 @@ test("200 documents with scripts in their IDs, names and values run nothing", as
   await studio.call("POST", "/databases/Notes/bulk_docs", { Commands });
 
   // Tables render only the visible rows. In this window, all rows are visible.
-  const tallPage = await studio.page("#/db/Notes/documents", { height: 8000, prepare: watch });
+  const tallPage = await studio.page("#/db/Notes/documents", { height: 8000, prepare: recordIncidents });
   for (const hash of ["documents", `query?q=${encodeURIComponent("from @all_docs")}`, "statistics"]) {
     await tallPage.goto(`${studio.url}/studio/#/db/Notes/${hash}`);
     await tallPage.getByRole("heading", { level: 1, name: new RegExp(hash.slice(0, 5), "i") }).waitFor();
@@ -143,14 +151,15 @@ test("200 documents with scripts in their IDs, names and values run nothing", as
   }
   await tallPage.context().close();
 
-  const page = await studio.page("#/db/Notes/documents", { prepare: watch });
+  const page = await studio.page("#/db/Notes/documents", { prepare: recordIncidents });
   for (const i of CORPUS.keys()) {
     await page.evaluate((id) => (location.hash = `#/db/Notes/document?${new URLSearchParams({ id })}`), documentId(i));
     await page.getByRole("textbox", { name: `Document ${documentId(i)}`, exact: true }).waitFor();
     await assertHarmless(page, documentId(i));
   }
 
-  // If markup did get into the page, the policy would block it, and this test would notice.
+  // Check the test itself: markup that does get into the page is blocked by the policy, and fails
+  // assertHarmless. The console errors that this causes are discarded afterward.
   const before = studio.errors.length;
   await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", "<details open ontoggle=ran()>"));
   await page.waitForFunction(() => incidents.length > 0);
@@ -162,6 +171,9 @@ test("200 documents with scripts in their IDs, names and values run nothing", as
 
 test("scripts in the names of credentials run nothing", async (t) => {
   const studio = await Studio.open(t, { secured: true, args: [] });
+  // Use a subset of CORPUS: every script without a breakout, and every breakout with one script.
+  // With 20 scripts, a step of 21 advances to both the next breakout and the next script. names[1]
+  // is the script that starts with "<img".
   const names = CORPUS.filter((_, i) => i % 21 === 0 || i < SCRIPTS.length).map((name) => name.trim());
   const keys = [];
   for (const Name of names) {
@@ -170,9 +182,11 @@ test("scripts in the names of credentials run nothing", async (t) => {
   }
   const [{ Thumbprint }] = (await studio.call("GET", "/admin/certificates")).Results;
   await studio.call("POST", "/admin/certificates/edit", { Thumbprint, Name: names[1], SecurityClearance: "ClusterAdmin" });
+  // This request uses the renamed certificate, which puts the new name into the audit log.
   await studio.key("after the new name", {});
 
-  const page = await studio.page("#/access", { key: keys[1].Key, prepare: watch });
+  const page = await studio.page("#/access", { key: keys[1].Key, prepare: recordIncidents });
+  // Each name has a row for its key and one for its token. The certificate adds one more.
   await page
     .getByRole("row")
     .filter({ hasText: "ran()" })

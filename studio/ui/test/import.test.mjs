@@ -30,7 +30,7 @@ test("an import is previewed, and can be resumed", async (t) => {
     await saveScreenshot(page, "import");
     await assertAccessibleInBothThemes(page);
     await page.setViewportSize({ width: 390, height: 800 });
-    assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "no sideways scrolling");
+    assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "the view scrolls sideways");
     assert.deepEqual(await collections(), {});
 
     await start(page);
@@ -53,8 +53,11 @@ test("an import is previewed, and can be resumed", async (t) => {
     assert.equal((await collections()).Parts, 3);
   });
 
-  await t.test("a large table has one type for each column, also after a lost connection", async () => {
+  await t.test("column types are inferred from all rows of a large CSV file, also when the import is resumed", async () => {
     const page = await studio.page("#/db/Shop/import", { expected: (text) => text.includes("ERR_CONNECTION_RESET") });
+    // The padding makes the file too large for a full preview. Area looks like a number in every
+    // row but the last, where the leading zero makes it text. The first rows must then be stored as
+    // text too.
     await choose(page, "places.csv", `Area,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
     await page.getByRole("button", { name: "Check the whole file" }).waitFor();
     await page.route(/smuggler\/import.*operationId/, (route) => route.abort("connectionreset"), { times: 1 });

@@ -19,8 +19,8 @@ suite("indexes", () => {
     );
     await assertAccessible(page);
 
-    // Testing an index stores nothing. It shows the entries, the results and the position of
-    // errors.
+    // The Test panel runs the definition without saving it. It shows the entries, the results and
+    // the position of errors.
     await page.getByRole("button", { name: "Test" }).click();
     const testPanel = page.getByRole("region", { name: "Test" });
     await testPanel.getByRole("tab", { name: /^Results/ }).waitFor();
@@ -30,6 +30,7 @@ suite("indexes", () => {
     await testPanel.getByRole("tab", { name: "Entries (100)" }).click();
     await testPanel.getByRole("link", { name: "orders/1-A" }).waitFor();
     await assertAccessible(page);
+    // This map divides by zero for every city whose name has six letters.
     await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 / (o.ShipTo.City.Length - 6) }");
     await testPanel.getByRole("button", { name: "Run" }).click();
     await testPanel.getByRole("tab", { name: /^Errors/ }).click();

@@ -1,5 +1,6 @@
-// Measures the time to interactive of some views, starting from an empty cache. "make bench-studio"
-// prints the medians. This is not a test: the numbers are meaningful only on an idle machine.
+// Measures how long some views take until they are ready for input (the time to interactive),
+// starting from an empty cache. "make bench-studio" prints the medians. This is not a test: the
+// numbers are meaningful only on an idle machine.
 
 import { Studio } from "./browser.mjs";
 
@@ -23,11 +24,14 @@ async function measureLoad(studio, [hash, readyLocator], slowdown) {
     },
   });
   await readyLocator(page).first().waitFor();
+  // A timer that is set in an animation frame fires after that frame is painted. performance.now
+  // counts from the start of the navigation.
   const ms = await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(() => resolve(performance.now())))));
   await page.context().close();
   return ms;
 }
 
+// Studio.open expects a test context, and gets a substitute that only collects the cleanup hooks.
 const cleanups = [];
 const studio = await Studio.open({ after: (cleanup) => cleanups.push(cleanup) }, { sample: true });
 const times = new Map();

@@ -7,11 +7,13 @@ import { suite, test } from "node:test";
 import { BINARY } from "../../../test/e2e/server.mjs";
 import { assertAccessible, Studio, tempDir } from "./browser.mjs";
 
+// TRACKS lists the event types of each track, from top to bottom. The timeline draws each track of
+// a storage environment in its own horizontal lane.
 const TRACKS = [
   ["JournalWrite", "JournalFill"],
   ["Flush", "DataWrite", "DataGrow"],
   ["Sync", "HeaderWrite"],
-]; // from top to bottom
+];
 
 // fetchEvents returns the events that the server has kept for the documents environment.
 async function fetchEvents(studio) {
@@ -19,8 +21,9 @@ async function fetchEvents(studio) {
   return Environments[0].Files.flatMap((f) => f.Recent);
 }
 
-// paintedColumns returns the non-empty pixel columns of each track, and the total number of
-// columns.
+// paintedColumns returns the width of the canvas for the documents environment, and for each lane
+// the x coordinates that are painted in its bottom row of pixels. A pixel has four bytes, of which
+// the last is its opacity.
 const paintedColumns = (page) =>
   page.locator('canvas[data-name="documents"]').evaluate((canvas) => {
     const laneHeight = 20;
@@ -37,7 +40,8 @@ suite("the I/O timeline", () => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/io");
     const Text = "x".repeat(1000);
-    const Commands = Array.from({ length: 20_000 }, (_, i) => ({ Type: "PUT", Id: `notes/${i}`, Document: { Text } })); // far more than 10 ms of work
+    // One transaction of 20 MB takes far more than the 10 ms from which a write counts as a stall.
+    const Commands = Array.from({ length: 20_000 }, (_, i) => ({ Type: "PUT", Id: `notes/${i}`, Document: { Text } }));
     await studio.call("POST", "/databases/Northwind/bulk_docs", { Commands });
     const { Stalls } = await studio.call("GET", "/databases/Northwind/debug/perf-metrics");
     assert.ok(Stalls.some((s) => s.Size > 20_000_000));
@@ -61,7 +65,7 @@ suite("the I/O timeline", () => {
     await page
       .getByRole("img", { name: /Orders/ })
       .first()
-      .waitFor(); // an index
+      .waitFor(); // the timeline row of an index
     await assertAccessible(page);
     await page.getByRole("button", { name: "Show all" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();
@@ -69,6 +73,8 @@ suite("the I/O timeline", () => {
     await page.reload(); // the URL now names this time, so the page loads the history up to it
     await page.getByRole("row", { name: /^Documents [1-9]/ }).waitFor();
 
+    // The URL gives the visible range: "at" is its end in Unix milliseconds, and "span" its length
+    // in seconds. Compute which pixel columns the events cover, and compare them with the canvas.
     const query = new URLSearchParams(page.url().split("?")[1]);
     const to = Number(query.get("at"));
     const from = to - Number(query.get("span")) * 1000;
@@ -80,7 +86,8 @@ suite("the I/O timeline", () => {
       for (const e of events.filter((e) => types.includes(e.Type))) {
         for (let x = column(e.at); x <= column(e.at + e.Duration); x++) wanted.add(x);
       }
-      // the page's times have microseconds, but the test's don't
+      // Allow a difference of one column, because the page has times in microseconds, whereas
+      // Date.parse keeps only milliseconds.
       const near = (x, set) => [x - 1, x, x + 1].some((x) => set.has(x));
       assert.ok(wanted.size > 0, `no events to draw for ${types}`);
       assert.deepEqual(
@@ -108,6 +115,7 @@ suite("the I/O timeline", () => {
       (await paintedColumns(page)).lanes.map((l) => l.length > 0),
       [true, true, true],
     );
+    // A truncated file is reported.
     writeFileSync(file, readFileSync(file, "utf8").slice(0, -20));
     await page.getByLabel("Import").setInputFiles(file);
     await page.getByText("The file is incomplete.").first().waitFor();
@@ -115,6 +123,7 @@ suite("the I/O timeline", () => {
 
   test("pans by keyboard and pointer, and a link restores the range", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
+    // This query creates an auto-index with a long name, for the check of the width below.
     const Query = "from Orders where Freight > 100 and Lines.Discount > 0.1 and ShipTo.Country = 'Spain'";
     await studio.call("POST", "/databases/Northwind/queries", { Query });
     const page = await studio.page("#/io", { theme: "dark" });

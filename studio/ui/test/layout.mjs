@@ -4,12 +4,14 @@ import { assertAccessible } from "./browser.mjs";
 
 const PHONE = { width: 390, height: 800 };
 
-// assertLayout checks the current page in a wide window and at phone size: it must be accessible,
-// and no control may overflow the window.
+// assertLayout checks that the current page is accessible, both at its present size and at the size
+// of a phone. At phone size, neither the page nor its toolbars, content or open dialog may overflow
+// horizontally.
 export async function assertLayout(page) {
   const wide = page.viewportSize();
   await assertAccessible(page);
   await page.setViewportSize(PHONE);
+  // Wait two frames, so that the page has been laid out for the new size.
   await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
   const overflowing = await page.evaluate(() =>
     [...document.querySelectorAll("html, main, main :is(.view, .bar, .body), dialog[open]")]

@@ -1,4 +1,5 @@
-// Tests for exploring unfamiliar documents: filters, links, columns and the schema.
+// Tests for exploring unfamiliar documents in the document list: filters, links, columns and the
+// schema. odd-data.mjs describes the documents that the tests use.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,14 +9,15 @@ import { setEditorText } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
 import { viewUrl, button, DB, link, ODD_FIELD_NAMES, ODD_COLLECTION, openWithOddData, ODD_TEXT } from "./odd-data.mjs";
 
-// waitForRows waits until the table has the rows with these IDs.
+// waitForRows waits until the table has exactly the rows with these IDs, in this order.
 async function waitForRows(page, ids) {
   let got;
   const read = () => page.locator(".row").evaluateAll((rows) => rows.map((row) => row.querySelector("a")?.textContent));
   await until("the rows are shown", async () => (got = await read()).join() === ids.join()).catch(() => assert.deepEqual(got, ids));
 }
 
-async function filter(page, field, operator, value) {
+// addFilter adds a condition to the filter of the document list.
+async function addFilter(page, field, operator, value) {
   if ((await button(page, "Filter").getAttribute("aria-expanded")) === "false") await button(page, "Filter").click();
   await page.getByLabel("Field", { exact: true }).fill(field);
   await page.getByLabel("Operator").selectOption({ label: operator });
@@ -26,7 +28,8 @@ async function filter(page, field, operator, value) {
 test("documents and their schema", async (t) => {
   const { studio, runQuery, open } = await openWithOddData(t);
 
-  await t.test("an existing ID prompts the user, and keeps the draft", async (t) => {
+  await t.test("saving a new or cloned document under an existing ID prompts the user, and keeps the draft", async (t) => {
+    // The URL parameter "like" names the document to clone.
     for (const query of [{ new: "Shippers" }, { new: "Shippers", like: "shippers/2-A" }]) {
       const page = await open(t, viewUrl("document", query), { expected: (text) => text.includes("status of 409") });
       await setEditorText(page, "New document", '{"Name": "Draft", "@metadata": {"@collection": "Drafts"}}');
@@ -50,19 +53,20 @@ test("documents and their schema", async (t) => {
   await t.test("filter and sort cover the whole collection, and are kept in the URL", async (t) => {
     const page = await open(t, viewUrl("documents", { collection: "Orders" }));
     await page.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
-    await filter(page, "freight", ">", "100");
+    await addFilter(page, "freight", ">", "100");
     await page.getByText(/290 documents, from the new auto-index\s+Auto\/Orders\/ByFreight/).waitFor();
-    assert.equal(await page.getByRole("button", { name: /^Delete/ }).count(), 0, "nothing that the filter hides can be deleted");
-    await filter(page, "ShipTo.Country", "starts with", "fra");
+    assert.equal(await page.getByRole("button", { name: /^Delete/ }).count(), 0, "a filtered list must not offer Delete");
+    await addFilter(page, "ShipTo.Country", "starts with", "fra");
+    // Activating the column header twice sorts in descending order.
     await button(page, "Freight").press("Space");
     await button(page, "Freight").press("Enter");
     const { Results } = await runQuery("from Orders where Freight > 100 and ShipTo.Country = 'France' order by Freight desc limit 5");
-    await filter(page, "Freight", "≥", String(Results.at(-1).Freight));
+    await addFilter(page, "Freight", "≥", String(Results.at(-1).Freight));
     const ids = Results.map((doc) => doc["@metadata"]["@id"]);
     await waitForRows(page, ids);
     await page.getByRole("gridcell", { name: "France" }).first().waitFor();
     await assertLayout(page);
-    await page.waitForURL(/%3E%3D/);
+    await page.waitForURL(/%3E%3D/); // the operator ">="
     await page.reload();
     await waitForRows(page, ids);
     assert.equal(await page.getByRole("columnheader", { name: "Freight" }).getAttribute("aria-sort"), "descending");
@@ -84,7 +88,7 @@ test("documents and their schema", async (t) => {
   await t.test("names and values of a filter are never parsed as RQL", async (t) => {
     const page = await open(t, viewUrl("documents", { collection: ODD_COLLECTION }));
     const assertFilterFinds = async (field, operator, value, ids) => {
-      await filter(page, field, operator, value);
+      await addFilter(page, field, operator, value);
       await page.getByText(/^\d+ documents?/).waitFor();
       await until("the result is up to date", async () => (await page.getByText("Stale").count()) === 0);
       await waitForRows(page, ids);
@@ -129,7 +133,7 @@ test("documents and their schema", async (t) => {
     await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
-  await t.test("IDs of other documents are links, found with one request", async (t) => {
+  await t.test("IDs of other documents are links, looked up in batches; columns can be filtered", async (t) => {
     for (const hash of [viewUrl("documents", { collection: "Places" }), viewUrl("query", { q: "from Places" })]) {
       const page = await open(t, hash);
       if (hash.includes("documents")) await link(page, "alfki").waitFor();
@@ -145,6 +149,8 @@ test("documents and their schema", async (t) => {
       await page.keyboard.press("Enter");
       await page.getByLabel("Document alfki").getByText("01234").waitFor();
     }
+    // The Studio checks which values are IDs of documents with a query that has the parameter $ids.
+    // lookups counts these queries.
     let lookups = 0;
     const prepare = (page) => page.on("request", (request) => (lookups += request.postData()?.includes("$ids") ? 1 : 0));
     const page = await open(t, viewUrl("documents", { collection: "Orders" }), { prepare, theme: "dark" });
@@ -179,6 +185,8 @@ test("documents and their schema", async (t) => {
     const row = (name) => page.getByRole("row").filter({ has: link(page, name) });
     await row("Zip").getByText("Mixed types").waitFor();
     await assertLayout(page);
+    // Each case has a field, the name of a link in that field's row, and the documents that the
+    // link must list.
     for (const [field, name, ids] of [
       ["Zip", "number 33%", ["places/2"]],
       ["Zip", "string 67%", ["ALFKI", "places/3"]],

@@ -3,7 +3,8 @@ import { test } from "node:test";
 
 import { assertAccessibleInBothThemes, Studio } from "./browser.mjs";
 
-const isInView = (heading) => heading.evaluate((h) => h === document.activeElement && h.getBoundingClientRect().bottom < innerHeight);
+const isFocusedInView = (heading) =>
+  heading.evaluate((h) => h === document.activeElement && h.getBoundingClientRect().bottom < innerHeight);
 
 test("the manual", async (t) => {
   const studio = await Studio.open(t, { sample: true });
@@ -16,7 +17,7 @@ test("the manual", async (t) => {
     const article = page.getByRole("article");
     const assertAtHeading = async (name) => {
       const heading = article.getByRole("heading", { name, exact: true }).and(page.locator(":focus"));
-      assert.ok(await isInView(heading), `${name} is not in view`);
+      assert.ok(await isFocusedInView(heading), `${name} is not in view`);
     };
     await page.getByText("No policies yet").waitFor();
     assert.ok(!requestedUrls.some((url) => /\/manual\/|\/Manual-/.test(url)), "the manual was loaded before it was opened");
@@ -37,7 +38,7 @@ test("the manual", async (t) => {
       [],
     );
 
-    // Opening the help keeps unsaved changes.
+    // While the view has unsaved changes, the help opens in a new tab, so that they are kept.
     await page.getByRole("button", { name: "Add names" }).click();
     const [tab] = await Promise.all([page.context().waitForEvent("page"), page.getByRole("link", { name: "Help" }).click()]);
     await tab.getByRole("article").getByRole("heading", { name: "Time series" }).waitFor();
@@ -47,6 +48,8 @@ test("the manual", async (t) => {
   await t.test("has every page, and every link in it leads to a heading", async () => {
     const pages = await studio.call("GET", "/studio/manual/contents.json");
     const page = await studio.page("#/manual");
+    // targets holds every page and heading, as "PATH#ANCHOR". links maps the target of each link,
+    // in the same form, to a page that contains the link.
     const [targets, links] = [new Set(), new Map()];
     for (const { Path, Headings } of pages) {
       await page.evaluate((to) => (location.hash = to), `#/manual?${new URLSearchParams({ page: Path })}`);

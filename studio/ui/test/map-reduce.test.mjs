@@ -21,18 +21,20 @@ suite("map-reduce", () => {
     const page = await studio.page("#/db/Northwind/map-reduce?name=Shippers", { theme: "dark" });
     await page.getByRole("button", { name: queryResult.Results[0].ShipVia }).click();
 
-    // An expanded item has as many map results as its label says, and they add up to the result.
+    // The first table lists the partial results of the selected reduce result. Each has a button
+    // whose label starts with its number of map results, and these numbers add up to Count.
+    // Expanding the second partial result lists that many map results in the last table.
     const numbers = async (table) => (await table.getByRole("row").locator("button").allInnerTexts()).map((text) => parseInt(text));
-    const top = page.getByRole("table").first();
-    await top.getByRole("button").nth(1).click();
-    const rows = page.getByRole("table").last();
-    await rows.getByRole("link", { name: "orders/" }).first().waitFor();
-    const parts = await numbers(top);
+    const firstTable = page.getByRole("table").first();
+    await firstTable.getByRole("button").nth(1).click();
+    const lastTable = page.getByRole("table").last();
+    await lastTable.getByRole("link", { name: "orders/" }).first().waitFor();
+    const mapResultCounts = await numbers(firstTable);
     assert.equal(
-      parts.reduce((sum, n) => sum + n, 0),
+      mapResultCounts.reduce((sum, n) => sum + n, 0),
       queryResult.Results[0].Count,
     );
-    assert.equal(await rows.getByRole("link").count(), parts[1]);
+    assert.equal(await lastTable.getByRole("link").count(), mapResultCounts[1]);
     await assertAccessible(page);
 
     await page.getByLabel("Document").fill("orders/7-A");

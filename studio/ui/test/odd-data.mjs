@@ -12,6 +12,13 @@ export const viewUrl = (view, query = {}) => `#/db/Northwind/${view}?${new URLSe
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
 export const link = (page, name) => page.getByRole("link", { name, exact: true });
 
+// openWithOddData starts a Studio with the sample data and two more collections.
+//
+// In ODD_COLLECTION, odd/1 has ODD_TEXT in each of ODD_FIELD_NAMES, and odd/2 has a plain value in
+// each. In Places, the fields differ in type between documents or are missing. Near and Far hold
+// IDs of existing documents, one of them in another case, and strings that only look like IDs.
+//
+// The returned function open opens a page that is closed when the subtest t ends.
 export async function openWithOddData(t) {
   const studio = await Studio.open(t, { sample: true });
   const put = (id, collection, doc) =>

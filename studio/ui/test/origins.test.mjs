@@ -5,8 +5,9 @@ import { test } from "node:test";
 
 import { Studio } from "./browser.mjs";
 
-// Another port on the same host is the hard case: it is the same site, so the browser sends the
-// cookie as well as the certificate.
+// The other page is served from another port, under two host names. The same host, 127.0.0.1, is
+// the hard case: the browser regards it as the same site, and so sends the session cookie as well
+// as the client certificate.
 test("a page of another origin can't use the visitor's session or certificate", async (t) => {
   const studio = await Studio.open(t, { secured: true, args: [] });
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
@@ -19,13 +20,15 @@ test("a page of another origin can't use the visitor's session or certificate", 
 
   const { Key } = await studio.key("ada", "ClusterAdmin");
   const target = `${studio.url}/databases/Shop/bulk_docs`;
+  // batch returns a request body that stores a document. Each attempt uses its own ID, so the IDs
+  // in the database show which attempts succeeded.
   const batch = (Id) => JSON.stringify({ Commands: [{ Type: "PUT", Id, Document: { Text: "=" } }] });
   const ids = async () => (await studio.call("GET", "/databases/Shop/docs")).Results.map((d) => d["@metadata"]["@id"]);
 
   for (const credential of [{ key: Key }, { certificate: { pfx: studio.file("admin.pfx") } }]) {
     // the browser logs each rejected request
     const page = await studio.page("", { ...credential, expected: () => true });
-    const posted = async (to, body) => {
+    const postFromPage = async (to, body) => {
       const [response] = await Promise.all([
         page.waitForResponse((r) => r.url() === to && r.request().method() === "POST"),
         page.evaluate(
@@ -35,12 +38,13 @@ test("a page of another origin can't use the visitor's session or certificate", 
       ]);
       return response.status();
     };
-    assert.equal(await posted(target, batch("own")), 201, "the same request works from the Studio");
+    assert.equal(await postFromPage(target, batch("own")), 201, "the request must succeed from the Studio itself");
 
     for (const host of ["127.0.0.1", "localhost"]) {
       await page.goto(`https://${host}:${other.address().port}/`);
 
-      // A form whose single field the browser serializes into valid JSON.
+      // The browser sends a text/plain form as NAME=VALUE. Splitting the batch at its "=" therefore
+      // gives a field that arrives as valid JSON.
       const [name, value] = batch("form").split("=");
       const [response] = await Promise.all([
         page.waitForResponse(target),
@@ -58,6 +62,8 @@ test("a page of another origin can't use the visitor's session or certificate", 
       await page.waitForURL(target);
       await page.goto(`https://${host}:${other.address().port}/`);
 
+      // The other page tries to write, to sign the visitor out, to read, to listen to changes, and
+      // to show the Studio in a frame.
       const outcome = await page.evaluate(
         async ([url, target, body]) => {
           await fetch(target, { method: "POST", mode: "no-cors", credentials: "include", body }).catch(() => {});

@@ -10,7 +10,7 @@ test("patches are tested on one document, run on all matches, and canceled", asy
     expected: (text) => text.includes("500"), // caused by the failing script
   });
   const order = (id) => studio.call("GET", `/databases/Northwind/docs?id=${id}`).then(({ Results }) => Results[0]);
-  const run = async () => {
+  const openRunDialog = async () => {
     await page.getByRole("button", { name: "Run on all…" }).click();
     return page.getByRole("dialog", { name: "Apply the patch?" });
   };
@@ -29,19 +29,20 @@ test("patches are tested on one document, run on all matches, and canceled", asy
   await assertAccessibleInBothThemes(page);
   assert.equal((await order("orders/100-A")).Country, undefined, "a test run must not save the patch");
 
-  // A failing script is marked at the error, and the patch never starts.
+  // If the script fails, the editor marks the position of the error, and the patch never starts.
   await setEditorText(page, "Patch", `from Orders\nupdate {\n  this.Nothing.More = 1;\n}`);
-  await run();
+  await openRunDialog();
   await page.getByRole("alert").getByText("line 3").waitFor();
   await page.locator(".cm-lintRange-error").first().waitFor();
 
   await setEditorText(page, "Patch", `from Orders where Freight > 100\nupdate { this.Heavy = true; }`);
-  let dialog = await run();
+  let dialog = await openRunDialog();
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("article").getByText("290 documents processed").waitFor();
   assert.equal((await order("orders/100-A")).Heavy, true);
 
-  dialog = await run();
+  dialog = await openRunDialog();
+  // Throttle the patch, so that there is time to cancel it.
   await dialog.getByLabel("Max documents per second").fill("1");
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("progressbar", { name: "Progress of Patch by query" }).waitFor();

@@ -3,6 +3,8 @@ import { test } from "node:test";
 
 import { assertAccessible, isForbidden, Studio, tempDir, setEditorText } from "./browser.mjs";
 
+// READER, WRITER, ADMIN and OPERATOR are the entries that the menu must have for each level of
+// access.
 const READER = [
   ...["Overview", "Documents", "Query", "Schema"],
   ...["Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
@@ -26,8 +28,10 @@ const READER = [
 const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package"];
 const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings"];
-const CALLERS = [
-  // access to other databases is irrelevant, and names are case-insensitive
+// USERS lists the users from the least to the most privileged. Each has a name, the permissions for
+// Studio.key, and the expected menu.
+const USERS = [
+  // The admin access to another database must have no effect, and "northwind" must match Northwind.
   ["reader", { northwind: "Read", Other: "Admin" }, READER],
   ["writer", { Northwind: "ReadWrite" }, WRITER],
   ["database admin", { Northwind: "Admin" }, ADMIN],
@@ -35,9 +39,12 @@ const CALLERS = [
   ["cluster admin", "ClusterAdmin", OPERATOR],
 ];
 
-// Each entry has a URL, a sign that the view has loaded, and its controls, each with the first of
-// CALLERS that may use it.
 const DOCUMENT = "db/Northwind/document?id=notes/1";
+
+// Each entry has the URL of a view, a text that shows that the view has loaded, and the labels of
+// its controls. The number after a label is the index in USERS of the first user who must see the
+// control: 0 reader, 1 writer, 2 database admin, 3 operator, 4 cluster admin. Where the text has
+// the alternative "don't have access", some users may not open the view at all.
 const CONTROLS = [
   ["db/Northwind/documents?collection=Orders", "orders/830-A", { "New document in Orders": 1, "Delete all": 1, Columns: 0 }],
   [DOCUMENT, "Change vector", { Save: 1, Delete: 1, Clone: 1 }],
@@ -91,6 +98,8 @@ const CONTROLS = [
 
 test("each user gets only the permitted views and buttons, and no request is rejected", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
+  // Create something for each control in CONTROLS to act on, including a dead letter of a
+  // subscription, and a backup schedule that is due only on February 29.
   await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "one" });
   const Operations = [{ Type: "Increment", CounterName: "Likes", Delta: 1 }];
   await studio.call("POST", "/databases/Northwind/counters", { Documents: [{ DocumentId: "notes/1", Operations }] });
@@ -113,7 +122,7 @@ test("each user gets only the permitted views and buttons, and no request is rej
   await studio.call("PUT", "/databases/Northwind/admin/etl", etl);
   await studio.call("PUT", "/databases/Northwind/admin/tasks/pull-replication/hub", { Name: "Shops" });
 
-  for (const [rank, [name, permissions, menu]] of CALLERS.entries()) {
+  for (const [rank, [name, permissions, menu]] of USERS.entries()) {
     await t.test(name, async () => {
       // Rejected requests and sockets log console errors, which fail the test.
       const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, permissions)).Key });
@@ -123,7 +132,8 @@ test("each user gets only the permitted views and buttons, and no request is rej
       const offered = await entries.evaluateAll((all) => all.map((a) => [a.textContent.trim(), a.hash]));
       assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
 
-      // Open each view, and wait until all of its requests have been answered.
+      // Open each view of the menu, wait until all of its requests have been answered, and check
+      // that it shows no error message (.problem).
       const pending = new Set();
       page.on("request", (request) => pending.add(request));
       for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => pending.delete(request));
@@ -154,8 +164,8 @@ test("each user gets only the permitted views and buttons, and no request is rej
 test("a URL does not open a forbidden view, and new permissions apply without a reload", async (t) => {
   const studio = await Studio.open(t, { secured: true, sample: true });
   const { Id, Key } = await studio.key("ada", { Northwind: "Read" });
-  let changing = false;
-  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && isForbidden(text) });
+  let isAccessRevoked = false;
+  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => isAccessRevoked && isForbidden(text) });
   await page.getByText("It requires read access to Secret").waitFor();
   await assertAccessible(page);
   await page.keyboard.press("Control+k");
@@ -181,7 +191,7 @@ test("a URL does not open a forbidden view, and new permissions apply without a 
     .getByRole("button", { name: /^Change / })
     .first()
     .waitFor();
-  changing = true;
+  isAccessRevoked = true;
   await grant({});
   await page.getByText("It requires admin access to Northwind").waitFor();
 });

@@ -6,7 +6,9 @@ import { VIEWS, visit } from "./views.mjs";
 
 const PHONE = { width: 390, height: 780 };
 
-// Additional URL states of some views, which must also fit.
+// QUERIES holds query strings by the path of a view. Each view must fit the screen without a query
+// string and with each of these. The view "terms" is opened only with one, because it shows a
+// particular index.
 const QUERIES = {
   documents: ["collection=Orders"],
   document: ["id=orders/1-A", "id=orders/1-A&tab=revisions"],
@@ -38,6 +40,8 @@ const findOverflow = (page) =>
 
 test("on a phone", async (t) => {
   const studio = await Studio.open(t, { sample: true, secured: true });
+  // Give the views content, including long names, because an empty view would always fit. The
+  // backup schedule is due only on February 29.
   const { Key } = await studio.key("ada.lovelace@example.com", "ClusterAdmin");
   await studio.call("PUT", "/databases/Northwind/indexes", { Indexes: [SHIPPERS] });
   await studio.call("POST", "/databases/Northwind/queries", { Query: "from index 'Shippers'", WaitForNonStaleResults: true });
@@ -68,7 +72,7 @@ test("on a phone", async (t) => {
 
     const closeActions = [
       () => page.keyboard.press("Escape"),
-      () => page.mouse.click(PHONE.width - 10, 300),
+      () => page.mouse.click(PHONE.width - 10, 300), // outside the menu
       () => page.getByRole("button", { name: "Close" }).click(),
       () => menu.getByRole("link", { name: "Identities" }).click(), // the current view
     ];

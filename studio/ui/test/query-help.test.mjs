@@ -13,6 +13,8 @@ test("help with queries", async (t) => {
   const { studio, put, runQuery, open } = await openWithOddData(t);
 
   await t.test("sample queries run, and find something, in every collection", async (t) => {
+    // The name of this collection and those of its fields are keywords or need quotes. The test of
+    // completion below uses it too.
     await put("quirks/1", "select", {
       "v1.2": "a/1",
       "it's": 5,
@@ -33,6 +35,8 @@ test("help with queries", async (t) => {
       for (const text of await samples.locator("code").allTextContents()) {
         const { Results, Hints } = await runQuery(text);
         assert.ok(Results.length > 0 && !Hints, text);
+        // A sample with a select clause must return a value in its first field, which shows that it
+        // names the field correctly.
         assert.ok(!/^select/m.test(text) || Results.some((r) => Object.values(r)[0] !== null), text);
       }
     }
@@ -49,6 +53,8 @@ test("help with queries", async (t) => {
   });
 
   await t.test("a misspelled name is corrected with one click", async (t) => {
+    // The correction must replace a name also where it is quoted, but not in a comment or a string
+    // value.
     const q = "from Ordrs as o // Frieght\nwhere o.Frieght > 100 and ShipTo.Cty != 'Frieght' order by 'Frieght'";
     const page = await open(t, viewUrl("query", { q }));
     await button(page, "Use Orders").click();
@@ -83,7 +89,7 @@ test("help with queries", async (t) => {
     assert.equal(await firstCompletion("from 'select' where ", "my"), "'my list'");
   });
 
-  await t.test("the query as code runs, whatever its text and parameters", async (t) => {
+  await t.test("the code from View as code quotes any query and parameters, and runs", async (t) => {
     const q = `from "Odd 'things' \\\\ or true" // \`\${x}\` $(x)\nwhere 'Unit Price' in ($list) and 'select' = $text`;
     const p = JSON.stringify({ text: ODD_TEXT, list: [ODD_TEXT, 1.5, true, null], unused: { a: [] } });
     const page = await open(t, viewUrl("query", { q, p }), { theme: "dark" });
@@ -93,6 +99,8 @@ test("help with queries", async (t) => {
       return page.getByRole("tabpanel", { name }).textContent();
     };
     const cwd = fileURLToPath(new URL("../../../test/e2e", import.meta.url));
+    // runNodeSnippet runs the generated Node.js code in test/e2e, where the official client is
+    // installed under the name ravendb-7.
     const runNodeSnippet = async () => {
       const input = (await code("Node.js")).replace('"ravendb"', '"ravendb-7"');
       return execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8" });

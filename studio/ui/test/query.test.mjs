@@ -7,10 +7,14 @@ import { createServer } from "vite";
 
 import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
+// CORPUS is the directory with the test cases of the server's RQL parser. In each file, a line
+// "====" separates the cases, and a line "----" separates a query from its expected result. Lines
+// that start with "#" are comments.
 const CORPUS = fileURLToPath(new URL("../../../internal/query/rql/testdata/", import.meta.url));
 
 suite("the grammar of RQL", () => {
   test("accepts the test queries of the server's parser", async (t) => {
+    // Vite compiles the TypeScript module and its grammar, which Node cannot import directly.
     const vite = await createServer({
       root: fileURLToPath(new URL("..", import.meta.url)),
       server: { middlewareMode: true, watch: null },
@@ -23,8 +27,9 @@ suite("the grammar of RQL", () => {
       for (const entry of readFileSync(CORPUS + name, "utf8").split("\n====\n")) {
         const [annotated, result = ""] = entry.split("\n----\n");
         const text = annotated.replace(/^#.*\n/gm, "");
-        // With nested template literals, or braces in regular expressions, finding the end of a
-        // script would require JavaScript's own grammar.
+        // Skip the queries that the server rejects, and those with nested template literals or
+        // braces in regular expressions: finding the end of such a script would require
+        // JavaScript's own grammar.
         if (result.startsWith("error") || text.includes("`nested")) continue;
         queries++;
         rqlLanguage.parser.parse(text).iterate({
@@ -83,6 +88,7 @@ suite("queries", () => {
     await page.waitForURL(/explain/);
     await page.reload();
     await page.getByText(/^Auto\/\S+ answers this query\.$/).waitFor();
+    // Hold the request back, so that the view can be seen while the query is running.
     let releaseRequest;
     await page.route(/\/queries(\?|$)/, (route) => (releaseRequest = () => route.continue()));
     await page.keyboard.press("Control+Enter"); // works wherever the focus is
@@ -96,7 +102,7 @@ suite("queries", () => {
       await page.keyboard.type(typed);
       await page.getByRole("option", { name }).first().click();
     };
-    // typing replaces the selection
+    // Select the old query, so that typing replaces it.
     await page.getByRole("textbox", { name: "Query" }).press("Control+a");
     await typeAndComplete("fr", "from");
     await typeAndComplete(" Ord", "Orders");
@@ -112,7 +118,7 @@ suite("queries", () => {
     await runQuery("from Orders select Company, Freight");
     await page.getByText("830 results").waitFor();
     await page.getByRole("grid", { name: "Results" }).press("End");
-    await page.locator('[aria-rowindex="831"]').getByText("companies/").waitFor();
+    await page.locator('[aria-rowindex="831"]').getByText("companies/").waitFor(); // the header is row 1
 
     await page.getByRole("button", { name: "Saved and recent" }).click();
     await page.getByRole("textbox", { name: "Name" }).fill("Freight of all");
@@ -139,7 +145,9 @@ suite("queries", () => {
       // too large for a JavaScript number
       body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}',
     });
-    await setEditorText(page, "Parameters as JSON", ""); // a link with parameters shows them
+    // The editor for parameters is open, because the link above had parameters. Clear and close it,
+    // to check that a query with a missing parameter opens it again.
+    await setEditorText(page, "Parameters as JSON", "");
     await page.getByRole("button", { name: "Parameters" }).click();
     await runQuery("from Parcels where Number = $number");
     await page.getByRole("alert").getByText("parameter $number has no value").waitFor();

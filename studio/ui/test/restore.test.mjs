@@ -5,7 +5,7 @@ import { until } from "../../../test/e2e/nodes.mjs";
 import { button, assertFitsPhone, heading, putNote, loadNoteText, isRejectedRequest } from "./backups.mjs";
 import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, tempDir } from "./browser.mjs";
 
-test("a first schedule is proven, and restores a point in time, a document and a collection", skipInMainRun, async (t) => {
+test("a first backup passes its drill, and restores a point in time, a document and a collection", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
   await studio.call("POST", "/databases/Northwind/admin/expiration/config", { Disabled: false });
@@ -36,6 +36,8 @@ test("a first schedule is proven, and restores a point in time, a document and a
 
   await putNote(studio, "notes/1", "right");
   await putNote(studio, "notes/2", "deleted by mistake");
+  // The test restores to restoreTime, which is after the two writes above and before the mistakes
+  // below.
   const restoreTime = new Date(Date.now() + 1);
   await until("a later time", () => Date.now() > restoreTime);
   await putNote(studio, "notes/1", "wrong");
@@ -99,6 +101,7 @@ test("a first schedule is proven, and restores a point in time, a document and a
   await dialog.getByText("Copy has no proven backup.").waitFor();
   await page.keyboard.press("Escape");
 
+  // A restored database starts with its tasks turned off.
   await page.getByRole("link", { name: "Tasks off" }).click();
   const expiration = page.getByRole("row", { name: /\bExpiration\b/ });
   await expiration.getByText("Paused", { exact: true }).waitFor();
@@ -108,6 +111,7 @@ test("a first schedule is proven, and restores a point in time, a document and a
   await page.getByText("The tasks of this restored database are off").waitFor({ state: "detached" });
 
   await page.goto(`${studio.url}/studio/#/db/Northwind/tasks`);
+  // Main is the default name of the schedule. Pausing its task disables the schedule.
   await button(page, "Pause Main").click();
   await page.getByRole("link", { name: "Main" }).click();
   await heading(page, "Main Disabled").waitFor();
@@ -116,6 +120,9 @@ test("a first schedule is proven, and restores a point in time, a document and a
 // A history of weeks with a gap and two timelines would take too long to create, so the list of
 // restore points is mocked.
 test("the timeline selects restore points by mouse, keyboard and text, but never in a gap", skipInMainRun, async (t) => {
+  // In these helpers, n is a day of March 2026. Spans are the ranges that can be restored. Timeline
+  // "a" runs from day 1 to day 16, with a gap from day 9 to day 12. Timeline "b" follows until day
+  // 21, and reuses transaction numbers of "a".
   const day = (n, clock = "02:00:00") => `2026-03-${String(n).padStart(2, "0")}T${clock}Z`;
   const point = (n, Transaction) => ({ Time: day(n), Transaction });
   const backup = (n, Full, Timeline, Transaction) => ({
@@ -147,7 +154,8 @@ test("the timeline selects restore points by mouse, keyboard and text, but never
   const lane = page.getByRole("slider");
   const field = page.getByLabel("Time or transaction");
 
-  // requestedPoint returns the point that a restore would request from the server.
+  // requestedPoint starts a restore, which the mock rejects, and returns the properties of the
+  // request that select the restore point. None are set for the latest point.
   async function requestedPoint() {
     await button(page, "Restore to this point…").click();
     const [request] = await Promise.all([page.waitForRequest("**/admin/restore/database"), button(page, "Restore database").click()]);
@@ -158,26 +166,27 @@ test("the timeline selects restore points by mouse, keyboard and text, but never
   }
 
   assert.deepEqual(await requestedPoint(), {});
-  await lane.press("PageDown");
+  await lane.press("PageDown"); // to the previous backup
   assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file16" });
-  await lane.press("Shift+ArrowLeft");
+  await lane.press("Shift+ArrowLeft"); // one second back
   assert.deepEqual(await requestedPoint(), { PointInTime: day(16, "01:59:59.000") });
   await lane.press("Home");
-  await lane.press("ArrowLeft");
+  await lane.press("ArrowLeft"); // stays at the oldest point
   assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file1" });
   await lane.press("End");
   assert.equal(await field.inputValue(), "");
 
   await page.locator(".track .increment").first().click();
   assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file4" });
-  await page.locator(".track .gap").click();
+  await page.locator(".track .gap").click(); // selects the last point before the gap
   await page.getByText("No restore point at this time.").waitFor();
   assert.deepEqual(await requestedPoint(), { Transaction: 90, Timeline: "a" });
   await field.fill("2026-03-05 12:00+02:00");
-  await button(page, "Minute").click();
+  await button(page, "Minute").click(); // zooms in, so that an arrow key moves by one second
   await lane.press("ArrowRight");
   assert.deepEqual(await requestedPoint(), { PointInTime: day(5, "10:00:01.000") });
 
+  // Both timelines have a transaction 45, and the newer one is the default.
   await field.fill("45");
   assert.deepEqual(await requestedPoint(), { Transaction: 45, Timeline: "b" });
   await page.getByLabel("Timeline", { exact: true }).selectOption("a");

@@ -1,3 +1,6 @@
+// Tests for signing in and for the end of a session, and for the warnings about a node that
+// requires no authentication.
+
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
@@ -14,10 +17,12 @@ suite("sessions", () => {
       await signIn(page, "not a key");
       await page.getByRole("alert").waitFor();
       await assertAccessible(page);
-      // a browser lets a dialog ignore only the first Escape
+      // Escape must not close the sign-in dialog. A browser lets a page cancel only the first
+      // Escape, after which the Studio has to reopen the dialog.
       for (const _ of [1, 2, 3]) await page.keyboard.press("Escape");
       await signIn(page, ` ${Key} `);
       await page.getByRole("heading", { name: "No databases for you yet" }).waitFor();
+      // Every API key starts with "rk".
       assert.ok(
         !(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie, location.href]))).includes("rk"),
       );
@@ -39,8 +44,9 @@ suite("sessions", () => {
     const stored = async () => (await studio.call("GET", "/databases/Northwind/docs?id=shippers/1-A")).Results[0].Name;
     await setEditorText(page, "Document shippers/1-A", text);
 
-    // The cookie expires just as the document is saved. That write must not be retried
-    // automatically later.
+    // Simulate a session that expires just as the document is saved, by deleting the cookie and
+    // sending the write without it. That write must not be retried automatically after the next
+    // sign-in.
     await page.route(
       (url) => url.pathname.endsWith("/docs"),
       async (route) => {
@@ -103,7 +109,8 @@ suite("a node without authentication", () => {
 
   test("gets a banner when it is reached by another name", async (t) => {
     const studio = await Studio.open(t, { args: ["--RunInMemory=true", "--Security.AllowedHosts=db.rookery.test"] });
-    // the Cross-Origin-Opener-Policy header requires TLS or loopback
+    // The browser logs an error for the Cross-Origin-Opener-Policy header, which it accepts only
+    // over TLS or from a loopback address.
     const page = await studio.page("", { expected: (text) => text.includes("Cross-Origin-Opener-Policy") });
     const url = studio.url.replace("127.0.0.1", "db.rookery.test");
     await page.goto(`${url}/studio/`);
@@ -118,6 +125,7 @@ suite("a node without authentication", () => {
     const studio = await Studio.open(t);
     const me = await studio.call("GET", "/certificates/whoami");
     const page = await studio.page();
+    // HOSTS has the expected number of banners for each host: none for a loopback address.
     const HOSTS = { "0.0.0.0": 1, "[::]": 1, "192.0.2.7": 1, "127.0.0.1.rookery.test": 1, "127.8.0.1": 0, "[::1]": 0, localhost: 0 };
     for (const [host, banners] of Object.entries(HOSTS)) {
       await page.route("**/whoami", (route) => route.fulfill({ json: { ...me, UnsecuredUrls: [`http://${host}:8080`] } }));
@@ -127,7 +135,7 @@ suite("a node without authentication", () => {
     }
   });
 
-  test("gets a banner on both listeners when it is secured, too", async (t) => {
+  test("gets a banner on both listeners if it also has a secured listener", async (t) => {
     const plain = `http://127.0.0.1:${await freePort()}`;
     const args = ["--RunInMemory=true", `--ServerUrl=https://127.0.0.1:0;${plain}`, "--Security.UnsecuredAccessAllowed=Local"];
     const studio = await Studio.open(t, { secured: true, args });
@@ -135,7 +143,8 @@ suite("a node without authentication", () => {
     for (const url of [studio.url, plain]) {
       await page.goto(`${url}/studio/#/access`);
       await page.getByRole("alert").getByText(`also listens on ${plain} without authentication`).waitFor();
-      // the way to regain access after losing the certificate
+      // Both listeners offer to replace the administrator's certificate. On the unsecured one, this
+      // is how a user regains access after losing that certificate.
       await page.getByRole("button", { name: "Replace admin" }).waitFor();
     }
   });

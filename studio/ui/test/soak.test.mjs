@@ -5,10 +5,11 @@ import { Studio } from "./browser.mjs";
 
 // ROOKERY_SOAK_SECONDS is how long the load lasts between two measurements.
 const SECONDS = Number(process.env.ROOKERY_SOAK_SECONDS ?? 1);
-// The allowed growth of each metric, in bytes or as a count.
+// The allowed growth of each of Chrome's metrics: heap bytes, DOM nodes and event listeners.
 const GROWTH_MAX = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 };
-// The number of events that fills the timeline: more than it keeps per environment, for one of
-// Northwind's six environments.
+// The I/O view grows until its history is full, so the first measurement waits until the view has
+// received this many events. The view divides its limit (HISTORY_MAX in recording.ts) among the six
+// storage environments of Northwind, and this number is well above the share of one.
 const EVENTS_TO_FILL = 50_000;
 
 // Each view, and how many times each message of its feeds is repeated.
@@ -19,8 +20,9 @@ const VIEWS = {
   "#/running-queries": 20,
 };
 
-// repeatFeeds delivers each feed message to the page many times, with its events as new ones, so
-// that a few seconds simulate hours.
+// repeatFeeds runs in the page. It delivers each WebSocket message many times, so that a few
+// seconds simulate hours. The events in each copy get new sequence numbers, so that the page treats
+// them as new. eventCount counts these events.
 function repeatFeeds(times) {
   globalThis.eventCount = 0;
   globalThis.WebSocket = class extends WebSocket {
@@ -36,7 +38,7 @@ function repeatFeeds(times) {
 async function measureRetained(page) {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Performance.enable");
-  // one collection may make more memory collectable
+  // One garbage collection may make more memory collectable, so run several.
   for (let i = 0; i < 3; i++) await devtools.send("HeapProfiler.collectGarbage");
   const { metrics } = await devtools.send("Performance.getMetrics");
   await devtools.detach();
@@ -46,9 +48,9 @@ async function measureRetained(page) {
 test("views that are left open under load do not grow", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   await studio.call("PUT", "/admin/databases?name=Load", { DatabaseName: "Load" });
-  // creates an index
+  // This query creates an auto-index, whose batches the performance view shows.
   await studio.call("POST", "/databases/Load/queries", { Query: "from Notes where Round > 0" });
-  // so that queries wait long enough to be shown
+  // Stop indexing, so that queries wait long enough to appear among the running queries.
   await studio.call("POST", "/databases/Northwind/admin/indexes/stop");
   const pages = {};
   for (const view in VIEWS) {
@@ -56,8 +58,10 @@ test("views that are left open under load do not grow", async (t) => {
   }
   const [io, , , queries] = Object.values(pages);
 
-  // load writes and queries for some time. Afterward the views show the same as before.
-  async function load() {
+  // generateLoad writes and queries for SECONDS. It overwrites the same documents each time and
+  // waits until no query is running, so the views have no reason to show more afterward than
+  // before.
+  async function generateLoad() {
     const slow = { Query: "from Orders where Freight > 1", WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: "00:00:01.3" };
     const end = Date.now() + SECONDS * 1000;
     for (let round = 0; Date.now() < end; round++) {
@@ -76,10 +80,10 @@ test("views that are left open under load do not grow", async (t) => {
   const measureAll = async () =>
     Object.fromEntries(await Promise.all(Object.entries(pages).map(async ([view, page]) => [view, await measureRetained(page)])));
 
-  do await load();
+  do await generateLoad();
   while ((await io.evaluate(() => globalThis.eventCount)) < EVENTS_TO_FILL);
   const before = await measureAll();
-  await load();
+  await generateLoad();
   const after = await measureAll();
   const grown = [];
   for (const view in VIEWS) {

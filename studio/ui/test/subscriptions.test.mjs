@@ -10,6 +10,8 @@ import { BINARY } from "../../../test/e2e/server.mjs";
 import { assertAccessible, assertAccessibleInBothThemes, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
+// ODD_NAME is a subscription name that needs escaping in HTML, in a URL and in a shell. If a page
+// rendered it as HTML, it would have an element with the class "hostile".
 const ODD_NAME = `<b class="hostile">it's</b> "a/b" 100% $HOME \\ & 🐦`;
 const CLIENTS_DIR = fileURLToPath(new URL("../../../test/e2e", import.meta.url)); // where the official client is installed, as ravendb-7
 
@@ -21,7 +23,9 @@ const button = (within, name) => within.getByRole("button", { name, exact: true 
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 const confirm = (page, name) => button(page.getByRole("dialog"), name).click();
 
-// failNext fetches the next documents of a subscription, and reports each as failed.
+// failNext fetches the next documents of a subscription, reports each as failed with the message
+// Error, and returns their IDs. In a subscription with Retries: 1, they become dead letters at
+// once: the subscription sets them aside and does not deliver them again by itself.
 async function failNext(studio, name, maxDocs, Error) {
   const { Batch, Items } = await studio.call("POST", `${DB}/subscriptions/next?${nameParams(name, { maxDocs, wait: 30 })}`);
   const Failed = Items.map(({ Item }) => ({ Id: Item["@metadata"]["@id"], Error }));
@@ -29,7 +33,8 @@ async function failNext(studio, name, maxDocs, Error) {
   return Failed.map((f) => f.Id);
 }
 
-// connect starts a worker that acknowledges everything it receives. ended gives its last line.
+// connect connects a worker whose batches are acknowledged as soon as they are sent. In the result,
+// ended is a promise for the last line that the worker receives before its stream ends.
 async function connect(studio, name, workerId) {
   const response = await fetch(`${studio.url}${DB}/subscriptions/stream?${nameParams(name, { workerId, strategy: "Concurrent" })}`, {
     method: "POST",
@@ -38,7 +43,7 @@ async function connect(studio, name, workerId) {
   return { ended: response.text().then((text) => text.trim().split("\n").at(-1), String) };
 }
 
-async function assertFits(page) {
+async function assertNoSidewaysScroll(page) {
   const overflowCount = await page.locator("html, .body").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
   assert.equal(overflowCount, 0, "the page scrolls sideways");
 }
@@ -151,7 +156,7 @@ suite("subscriptions", () => {
     await failed.getByLabel("Select all on this page").check();
     await button(failed, "Discard 3 selected").click();
     await confirm(page, "Discard 3 dead letters");
-    await failed.getByRole("row").nth(20).waitFor(); // the previous page
+    await failed.getByRole("row").nth(20).waitFor(); // the list returns to the full first page
     const id = await failed.getByRole("link").first().innerText();
     await button(failed, `Retry ${id}`).press("Enter");
     await failed.getByRole("tab", { name: "Waiting for a retry (1)" }).click();
@@ -179,10 +184,10 @@ suite("subscriptions", () => {
     await confirm(page, "Drop all workers");
     await workers.getByText("None connected.").waitFor();
     await page.setViewportSize({ width: 390, height: 800 });
-    await assertFits(page);
+    await assertNoSidewaysScroll(page);
   });
 
-  test("the snippets connect a worker, whatever the name", async (t) => {
+  test("the code samples connect a worker, whatever the name of the subscription", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     await create(studio, ODD_NAME, "from Shippers");
     const page = await studio.page(subscriptionUrl(ODD_NAME));
@@ -212,6 +217,9 @@ suite("subscriptions", () => {
   test("the rate comes from the delivery count, which restarts with a new owner", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     await create(studio, "steady", "from Shippers");
+    // Each mocked status adds step deliveries and moves the clock of the page by two seconds, so
+    // the rate is step / 2: first 60, then 7. When the owner changes, the count starts from 0,
+    // which must not appear as a negative rate.
     let [second, Owner, Delivered, step] = [0, "A", 1e6, 120];
     const prepare = (page) =>
       page.route(/subscriptions\/status/, async (route) => {
@@ -253,7 +261,7 @@ suite("subscriptions", () => {
     await page
       .getByRole("definition")
       .filter({ hasText: /^\s*[5-7]\d\d\s*$/ })
-      .waitFor(); // delivered
+      .waitFor(); // until 500 to 799 documents are delivered
     await saveScreenshot(page, "subscription");
   });
 
@@ -270,10 +278,11 @@ suite("subscriptions", () => {
     assert.equal(await links.count(), 50);
     await button(page, "Last").click();
     await page.getByRole("link", { name: "feed 999" }).waitFor();
+    // Each word is matched separately, so the filter finds every number that contains 77.
     await page.getByLabel("Filter by name").fill("feed 77");
     await page.getByText("19 of 1,000 subscriptions").waitFor();
     await assertAccessibleInBothThemes(page);
     await page.setViewportSize({ width: 390, height: 800 });
-    await assertFits(page);
+    await assertNoSidewaysScroll(page);
   });
 });

@@ -1,3 +1,6 @@
+// Tests for the views of tasks: the task list, the editors of ETL tasks, queue sinks and
+// replication, connection strings, and the export and import of definitions as files.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -12,15 +15,22 @@ import { assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, te
 import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Northwind";
+// ODD_NAME needs escaping in HTML and in URLs. If the Studio inserted it as HTML, the page would
+// have an element of the class "hostile", so the tests check that there is none.
 const ODD_NAME = `<b class="hostile">it's</b> 100% & 🐦`;
 const SECRET = "s3cret-word";
+// The tests provoke error responses, which the browser logs on its console. PAGE_OPTIONS keeps
+// those messages from failing a test.
 const PAGE_OPTIONS = { width: 1440, height: 900, expected: (text) => /status of (400|404|409|500)/.test(text) };
 
+// open starts a browser and an in-memory server. The server may connect to loopback addresses,
+// where the destinations of all tasks in this file are.
 const open = (t, options) => Studio.open(t, { args: ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"], ...options });
 
 const button = (within, name) => within.getByRole("button", { name, exact: true });
 const field = (within, name) => within.getByLabel(name, { exact: true });
 const region = (page, name) => page.getByRole("region", { name, exact: true });
+// confirm clicks the button with the given name in the open dialog.
 const confirm = (page, name) => button(page.getByRole("dialog"), name).click();
 const openTab = (page, name) => page.getByRole("tab", { name }).click();
 const findRow = (page, name) => page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
@@ -29,6 +39,8 @@ const visit = (page, view, query = {}, database = "Northwind") =>
 
 const createDatabase = (studio, name) => studio.call("PUT", `/admin/databases?name=${name}`, { DatabaseName: name });
 const putConnectionString = (studio, connection, db = DB) => studio.call("PUT", `${db}/admin/connection-strings`, connection);
+// databaseConnection returns a connection string for another database of the same server. The
+// connection string has the name of that database.
 const databaseConnection = (studio, Database) => ({ Name: Database, Type: "Raven", Database, TopologyDiscoveryUrls: [studio.url] });
 const getTask = (studio, type, taskName, db = DB) => studio.call("GET", `${db}/task?${new URLSearchParams({ type, taskName })}`);
 const waitForDocumentCount = (studio, database, collection, n) =>
@@ -44,6 +56,7 @@ async function brokenPort(t) {
   return server.address().port;
 }
 
+// postgres and kafka return connection strings, named "reports" and "events", for a local port.
 const postgres = (port) => ({
   Name: "reports",
   Type: "Sql",
@@ -57,6 +70,9 @@ const kafka = (port) => ({
   KafkaConnectionSettings: { BootstrapServers: `127.0.0.1:${port}` },
 });
 
+// save clicks the Save button of a task editor, and waits until the task is saved. Only a saved
+// task has a History tab. The request has succeeded when the form is no longer busy and the Save
+// button (".main") is disabled, because no unsaved change is left.
 async function save(page) {
   await button(page.locator(".bar"), "Save").click();
   await page.getByRole("tab", { name: "History" }).waitFor();
@@ -71,7 +87,10 @@ async function chooseMenuAction(page, name, action) {
   await button(page, action).click();
 }
 
-// unzip reads an uncompressed archive.
+// unzip reads a ZIP archive whose files are not compressed, and returns their text by name. Each
+// file has a header of 30 bytes, followed by its name and its content. The header starts with the
+// signature 0x04034b50, and has the CRC-32 at offset 14, the size of the content at 18, and the
+// length of the name at 26.
 function unzip(data) {
   const files = {};
   for (let offset = 0; data.readUInt32LE(offset) === 0x04034b50;) {
@@ -84,6 +103,7 @@ function unzip(data) {
   return files;
 }
 
+// readDownload calls act, and returns the content of the download that act starts.
 async function readDownload(page, act) {
   const [download] = await Promise.all([page.waitForEvent("download"), act()]);
   return readFileSync(await download.path());
@@ -113,12 +133,16 @@ suite("tasks", () => {
     await waitForDocumentCount(studio, "Copy", "Notes", 1);
   });
 
-  test("a failed document is found, tested and sent again; saving loses nothing", skipInMainRun, async (t) => {
+  test("a document that fails in ETL is found, tested and retried; the task is edited and deleted", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     await createDatabase(studio, "Copy");
     await putConnectionString(studio, databaseConnection(studio, "Copy"));
+    // Unlike the nine sample employees, this one has no address. The second line of the script
+    // throws for it, so it becomes a dead letter: a document that the task has set aside.
     await studio.call("PUT", `${DB}/docs?id=employees/odd`, { FirstName: ODD_NAME, "@metadata": { "@collection": "Employees" } });
     const Script = "loadToEmployees({ Name: this.FirstName });\nif (!this.Address) throw new Error('no address');";
+    // The properties named Later stand for properties that a later version may add. The Studio does
+    // not know them, and must preserve them when it saves the task.
     const Transforms = [{ Name: "staff", Collections: ["Employees"], Script, Later: 2 }];
     await studio.call("PUT", `${DB}/admin/etl`, {
       Name: ODD_NAME,
@@ -136,6 +160,7 @@ suite("tasks", () => {
     await assertLayout(page);
     await button(page, "Dry run of employees/odd").click();
     await page.getByText("1 fails.").waitFor();
+    // The editor, CodeMirror, marks the line of the error. nth counts from 0.
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
 
     await setEditorText(page, "Script code", "// one\n// two\nloadToEmployees(this;");
@@ -147,6 +172,7 @@ suite("tasks", () => {
     await button(page, `Pause ${ODD_NAME}`).click();
     await button(page, `Resume ${ODD_NAME}`).waitFor();
     await save(page);
+    // Saving has neither resumed the paused task nor dropped the unknown properties.
     const { TaskState, Configuration } = await getTask(studio, "RavenEtl", ODD_NAME);
     assert.deepEqual([TaskState, Configuration.Later, Configuration.Transforms[0].Later], ["Disabled", { A: 1 }, 2]);
     await button(page, `Resume ${ODD_NAME}`).click();
@@ -158,6 +184,7 @@ suite("tasks", () => {
 
     await openTab(page, "Status");
     await region(page, "staff").getByText("Guarantee").waitFor();
+    // A reset sends all documents again, including the one that is deleted from the copy here.
     await studio.call("DELETE", "/databases/Copy/docs?id=employees/1-A");
     await button(page, "Reset staff").click();
     await confirm(page, "Reset transform");
@@ -184,7 +211,7 @@ suite("tasks", () => {
     await assertLayout(page);
   });
 
-  test("each type begins with a script that runs, and SQL shows its statements and rows", skipInMainRun, async (t) => {
+  test("the initial script of each ETL type runs, and a dry run of SQL ETL shows statements and rows", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     const port = await brokenPort(t);
     const connections = {
@@ -219,6 +246,7 @@ suite("tasks", () => {
       if (type !== "SqlEtl") await save(page);
     }
 
+    // The rest of the test continues with the SQL task, which the loop has left open and unsaved.
     const results = region(page, "Dry run");
     await studio.call("PUT", `${DB}/docs?id=orders/draft`, {
       Company: "companies/1-A",
@@ -265,16 +293,18 @@ for (const line of this.Lines) {
     for (const name of ["Oslo", "Search", "Shop"]) await createDatabase(studio, name);
     for (const c of [postgres(await brokenPort(t)), databaseConnection(studio, "Oslo"), databaseConnection(studio, "Search")])
       await putConnectionString(studio, c);
-    const etl = (Name, ConnectionStringName, collection, Script, rest) =>
+    const putEtlTask = (Name, ConnectionStringName, collection, Script, rest) =>
       studio.call("PUT", `${DB}/admin/etl`, {
         Name,
         ConnectionStringName,
         Transforms: [{ Name: "main", Collections: [collection], Script }],
         ...rest,
       });
+    // Northwind gets seven tasks. Two need attention: "Reports" cannot reach its server, and the
+    // script of "Product search" throws for one document.
     const SqlTables = [{ TableName: "Orders", DocumentIdColumn: "Id" }];
-    await etl("Reports", "reports", "Orders", "loadToOrders({ Freight: this.Freight })", { EtlType: "Sql", SqlTables });
-    await etl(
+    await putEtlTask("Reports", "reports", "Orders", "loadToOrders({ Freight: this.Freight })", { EtlType: "Sql", SqlTables });
+    await putEtlTask(
       "Product search",
       "Search",
       "Products",
@@ -298,6 +328,8 @@ for (const line of this.Lines) {
     await page.getByRole("heading", { name: "2 of 7 tasks need attention" }).waitFor();
     await page.getByRole("navigation", { name: "Views" }).getByText("2 need attention").waitFor();
     await findRow(page, "Shops").getByText("1 sink").waitFor();
+    // The line to a task's target is dashed while the task is failing, and dotted while it is
+    // paused.
     await findRow(page, "Reports").locator(".dashed").getByText("PostgreSQL").waitFor();
     await findRow(page, "Reports")
       .getByText(/^Next try/)
@@ -318,6 +350,7 @@ for (const line of this.Lines) {
     await button(page, "Pause Reports").click();
     await page.getByRole("heading", { name: "1 of 7 tasks needs attention" }).waitFor();
     await findRow(page, "Reports").locator(".dotted").waitFor();
+    // Use the menu by keyboard. Its second item is "Choose owner…".
     await button(page, "More actions for Reports").press("Enter");
     for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
     await page.getByLabel("Preferred node").selectOption("A");
@@ -331,6 +364,7 @@ for (const line of this.Lines) {
       await findRow(page, name).waitFor({ state: "detached" });
     }
 
+    // Simulate the loss of the leader by changing the response in the browser.
     await page.route("**/tasks/status", async (route) =>
       route.fulfill({ json: { ...(await (await route.fetch()).json()), HasLeader: false } }),
     );
@@ -338,16 +372,17 @@ for (const line of this.Lines) {
     await page.unrouteAll({ behavior: "wait" });
   });
 
-  test("a connection string keeps its secret when it is changed", skipInMainRun, async (t) => {
+  test("a connection string that is edited and saved keeps its secret, and the page never shows it", skipInMainRun, async (t) => {
     const studio = await open(t);
     await createDatabase(studio, "Northwind");
+    // The fake server rejects every request, and records its Basic credentials as "user:password".
     const logins = [];
-    const search = http.createServer((request, response) => {
+    const fakeElasticsearch = http.createServer((request, response) => {
       logins.push(atob(request.headers.authorization?.split(" ")[1] ?? ""));
       response.writeHead(401).end();
     });
-    t.after(() => search.close());
-    await once(search.listen(0, "127.0.0.1"), "listening");
+    t.after(() => fakeElasticsearch.close());
+    await once(fakeElasticsearch.listen(0, "127.0.0.1"), "listening");
     const page = await studio.page("#/db/Northwind/connection-strings", PAGE_OPTIONS);
     const dialog = page.getByRole("dialog");
 
@@ -358,7 +393,7 @@ for (const line of this.Lines) {
     }
     await field(dialog, "Name").fill(ODD_NAME);
     await dialog.getByRole("combobox").selectOption({ label: "Elasticsearch or OpenSearch" });
-    await dialog.getByLabel("URLs").fill(`http://127.0.0.1:${search.address().port}`);
+    await dialog.getByLabel("URLs").fill(`http://127.0.0.1:${fakeElasticsearch.address().port}`);
     await field(dialog, "User name").fill("etl");
     await field(dialog, "Password").fill(SECRET);
     await confirm(page, "Save");
@@ -379,6 +414,7 @@ for (const line of this.Lines) {
     await dialog.waitFor({ state: "detached" });
     const { ConnectionOptions } = (await studio.call("GET", `${DB}/admin/connection-strings`)).QueueConnectionStrings.events
       .KafkaConnectionSettings;
+    // A line of the options is split only at its first "=".
     assert.equal(ConnectionOptions["sasl.username"], "a=b");
     assert.doesNotMatch(await page.content(), new RegExp(SECRET));
     await assertLayout(page);
@@ -414,7 +450,7 @@ for (const line of this.Lines) {
     assert.ok(await button(page, "Delete events").isDisabled());
   });
 
-  test("a hub gives a sink a certificate, and replication keeps its delay", skipInMainRun, async (t) => {
+  test("a sink connects with a certificate from its hub; external replication is saved with a delay", skipInMainRun, async (t) => {
     const studio = await open(t, { secured: true, sample: true });
     await createDatabase(studio, "Shop");
     await putConnectionString(studio, databaseConnection(studio, "Northwind"), "/databases/Shop");
@@ -429,6 +465,8 @@ for (const line of this.Lines) {
     await page.getByLabel("Accept only sinks").check();
     await save(page);
     await assertLayout(page);
+    // An access is a sink's certificate together with the paths (IDs or ID prefixes) that the sink
+    // may replicate. Saving a new access downloads the certificate.
     await openTab(page, "Accesses");
     await button(page, "New access").click();
     await field(page.getByRole("dialog"), "Name").fill("Oslo");
@@ -447,6 +485,7 @@ for (const line of this.Lines) {
     await save(page);
     await waitForDocumentCount(studio, "Shop", "Shippers", 3);
     await page.getByLabel("Replace the stored certificate").waitFor();
+    // Change the sink without choosing the certificate again. It must keep the stored one.
     await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
     await save(page);
     await assertLayout(page);
@@ -489,14 +528,15 @@ for (const line of this.Lines) {
     await page.getByLabel("Folder of definitions").setInputFiles(folder);
     await page.getByRole("heading", { name: "Northwind matches the files" }).waitFor();
 
+    // uploadFile uploads text under the name of the subscription's definition file.
     const name = Object.keys(files).find((name) => files[name].includes("New orders"));
-    const choose = (text) =>
+    const uploadFile = (text) =>
       page
         .getByLabel("Files of definitions")
         .setInputFiles({ name: path.basename(name), mimeType: "application/json", buffer: Buffer.from(text) });
-    await choose("{");
+    await uploadFile("{");
     await page.getByText("is not JSON").waitFor();
-    await choose(files[name].replace("from Orders", "from Companies"));
+    await uploadFile(files[name].replace("from Orders", "from Companies"));
     await page.locator(".added", { hasText: "from Companies" }).waitFor();
     await assertAccessibleInBothThemes(page);
     await assertLayout(page);

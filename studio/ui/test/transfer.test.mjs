@@ -7,7 +7,8 @@ import { assertAccessibleInBothThemes, Studio, setEditorText } from "./browser.m
 test("export and import", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   await studio.call("PUT", "/admin/databases?name=Copy", { DatabaseName: "Copy" });
-  const collections = (name) => studio.call("GET", `/databases/${name}/collections/stats`).then((stats) => stats.Collections);
+  // countsOf returns the number of documents in each collection of a database.
+  const countsOf = (name) => studio.call("GET", `/databases/${name}/collections/stats`).then((stats) => stats.Collections);
 
   // runExport starts an export, and returns the path of the file that the browser saved.
   const runExport = async (page) => {
@@ -15,19 +16,21 @@ test("export and import", async (t) => {
     await page.getByRole("button", { name: "Export", exact: true }).click();
     return (await download).path();
   };
-  // runImport uploads files, and returns the table of written items.
+  // runImport imports a file into the database Copy, and returns the table of written items.
   const runImport = async (page, file) => {
     await page.getByLabel("File").setInputFiles(file);
     await page.getByRole("button", { name: "Import into Copy" }).click();
     return page.getByRole("table", { name: "Items" });
   };
+  // The first subtest exports all of Northwind into dump, and the second one imports it.
   let dump;
 
-  await t.test("an export contains the selected items", async () => {
+  await t.test("an export contains the selected and transformed items, or by default all items", async () => {
     let page = await studio.page("#/db/Northwind/export?format=lines");
     await page.getByRole("checkbox", { name: /^Shippers/ }).check();
     await page.getByRole("checkbox", { name: "Use transform script" }).check();
     await setEditorText(page, "Script", "if (id(this) === 'shippers/1-A') throw 'skip'; this.Seen = true;");
+    // The script skips one of the three shippers, and marks the other two.
     const lines = readFileSync(await runExport(page), "utf8")
       .trim()
       .split("\n");
@@ -46,11 +49,11 @@ test("export and import", async (t) => {
     const page = await studio.page("#/db/Copy/import", { theme: "dark" });
     const items = await runImport(page, { name: "Northwind.ravendbdump", mimeType: "", buffer: dump });
     await items.getByRole("row", { name: /^Documents/ }).waitFor();
-    assert.deepEqual(await collections("Copy"), await collections("Northwind"));
+    assert.deepEqual(await countsOf("Copy"), await countsOf("Northwind"));
     await assertAccessibleInBothThemes(page);
   });
 
-  await t.test("invalid items are reported with their lines, and can be skipped", async () => {
+  await t.test("an invalid item is reported with its line and can be skipped; CSV is imported with a decimal comma", async () => {
     const page = await studio.page("#/db/Copy/import", { expected: (text) => text.includes("400") });
     const buffer = Buffer.from('{"name":"Nail","size":3}\n{"name":"Screw","size":}\n{"name":"Nut","size":5}\n');
     await runImport(page, { name: "parts.jsonl", mimeType: "", buffer });
@@ -58,9 +61,10 @@ test("export and import", async (t) => {
     await page.getByRole("region", { name: "Interruption" }).getByText("line 2").waitFor();
     await page.getByRole("button", { name: "Skip invalid items and resume" }).click();
     await page.getByRole("article").getByText("1 document, 1 problem").waitFor();
+    // The row of a problem starts with its line number.
     await problems.getByRole("row", { name: /^2 / }).waitFor();
     await assertAccessibleInBothThemes(page);
-    assert.equal((await collections("Copy")).Parts, 2);
+    assert.equal((await countsOf("Copy")).Parts, 2);
 
     const csv = Buffer.from("Code;Name;Area\nDE;Germany;357.588,5\nFR;France;551.695\n");
     await page.getByLabel("File").setInputFiles({ name: "countries.csv", mimeType: "", buffer: csv });

@@ -14,7 +14,7 @@
   async function signOut() {
     try {
       await sendOnce("DELETE", "studio-session");
-      guardUnsaved(undefined);
+      guardUnsaved(undefined); // this dialog has already warned about unsaved changes
       // load a new page, so that none of this user's data stays in memory
       location.replace(location.pathname);
     } catch (e) {

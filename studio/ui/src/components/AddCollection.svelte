@@ -2,13 +2,17 @@
 <script lang="ts">
   import { currentDatabase } from "../lib/state.svelte";
 
+  // existing holds the collections that the parent already lists, which cannot be added again.
   let { existing, add }: { existing: string[]; add: (collection: string) => void } = $props();
 
   const id = $props.id();
   let inputText = $state("");
 
+  // The suggestions omit system collections such as @hilo, whose names start with "@".
   const collections = $derived(Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@"));
   const findName = (names: string[], name: string) => names.find((n) => n.toLowerCase() === name.toLowerCase());
+  // Collection names are case-insensitive, so name takes the spelling that the database already
+  // uses.
   const name = $derived(findName(collections, inputText.trim()) ?? inputText.trim());
   const isDuplicate = $derived(findName(existing, name) !== undefined);
 

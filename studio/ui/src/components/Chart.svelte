@@ -12,6 +12,10 @@
   const POWERS_OF_TWO = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
   const DATE_LINE = "\n{YYYY}-{MM}-{DD}";
+  // tickFormat returns one row of TICK_FORMATS. After the step and the usual format, uPlot expects
+  // the formats for the first tick of a new year, month, day, hour, minute and second; null means
+  // none. The parameters year and date fill the first and third of these. The final 1 makes uPlot
+  // append such a format to the usual one, instead of replacing it.
   const tickFormat = (minStepSeconds: number, format: string, year: string | null, date: string | null) => [
     minStepSeconds,
     format,
@@ -62,7 +66,8 @@
     axis?: (v: number) => string; // formats the labels of the y-axis
     binary?: boolean; // the values are bytes, so ticks are at powers of two
     startAtZero?: boolean; // the y-axis starts at 0, for values that are never negative
-    onZoom?: (from: number, to: number) => void; // in Unix seconds
+    // onZoom receives the visible time range, in Unix seconds, whenever it changes for any reason.
+    onZoom?: (from: number, to: number) => void;
   } = $props();
 
   let container: HTMLDivElement;
@@ -73,9 +78,13 @@
 
   const cssColor = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
+  // isWithinDay reports whether the data covers less than 24 hours. The legend then omits the date,
+  // which is the first 11 characters of a formatted time.
   const isWithinDay = () => (data[0]!.at(-1) ?? 0) - (data[0]![0] ?? 0) < 86_400;
 
-  // legendValue makes the legend show the latest value while the pointer is outside the chart.
+  // legendValue returns the function with which uPlot formats the legend entry of a line. uPlot
+  // passes i, the index of the point under the pointer. While the pointer is outside the chart, i
+  // is null, and the legend shows the latest value.
   const legendValue = (format: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
     const v = u.data[line]?.at(i ?? -1);
     return v == null ? "–" : format(v);
@@ -120,8 +129,11 @@
   }
 
   // Colors are painted on a canvas, not applied by CSS, so a change of the theme or the lines
-  // recreates the plot. Unlike the prop, stableLines is not invalidated when only the object that
-  // holds the array changes.
+  // recreates the plot.
+  //
+  // A parent may take the prop lines from an object that it rebuilds with each update, as Charts
+  // does. An effect that read the prop would then run every time. stableLines changes only if the
+  // array itself is a different one.
   const stableLines = $derived(lines);
   $effect(() => {
     void [theme.current, stableLines];

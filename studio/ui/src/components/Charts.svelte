@@ -6,9 +6,9 @@
     title: string;
     link?: string; // URL of the view with more details
     lines: Line[]; // pass the same array each time; a new array recreates the chart
-    values: (number | null)[][];
-    axis: (v: number) => string;
-    binary?: boolean;
+    values: (number | null)[][]; // for each line, one value per entry of the prop times
+    axis: (v: number) => string; // formats the labels of the y-axis
+    binary?: boolean; // the values are bytes, so ticks are at powers of two
   }
 </script>
 

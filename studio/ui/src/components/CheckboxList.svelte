@@ -15,7 +15,7 @@
   }: {
     title: string;
     allLabel: string; // the label for an empty selection, such as "All collections"
-    names: { name: string; title: string }[];
+    names: { name: string; title: string }[]; // the choices: name is the value, title its label
     selected: string[];
     onChange: (names: string[]) => void;
   } = $props();

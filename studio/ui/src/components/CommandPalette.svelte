@@ -16,7 +16,7 @@
   interface SearchResult {
     kind: string;
     text: string;
-    to: string;
+    to: string; // the URL hash that the result opens
   }
 
   const DOCUMENTS_MAX = 8;
@@ -24,9 +24,11 @@
 
   let inputText = $state("");
   let selectedIndex = $state(0);
-  let documents = $state<SearchResult[]>([]);
+  let documents = $state<SearchResult[]>([]); // the documents whose IDs start with the input
   let subscriptions = $state.raw<string[]>([]); // subscription names
 
+  // allCandidates holds everything that is searched in the browser; documents are searched on the
+  // server. Of the views, it has those in the menu, the other server-level ones, and the manual.
   const allCandidates = $derived<SearchResult[]>([
     ...views
       .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, currentRoute.database))
@@ -48,6 +50,9 @@
 
   const candidates = $derived(databasesOnly ? allCandidates.filter((candidate) => candidate.kind === "Database") : allCandidates);
 
+  // rank returns 0 unless each of the words occurs in the candidate's name, kind or keywords. A
+  // match gets 3 if the name starts with the first word, 2 if the name contains that word, and 1
+  // otherwise.
   function rank(candidate: SearchResult & { keywords?: string }, words: string[]): number {
     const name = candidate.text.toLowerCase();
     const searchText = `${name} ${candidate.kind.toLowerCase()} ${candidate.keywords ?? ""}`;

@@ -18,7 +18,7 @@
   }: {
     configuration: Configuration<Stored, Draft>;
     save: () => void;
-    inlineErrors?: boolean; // the fields display the error themselves
+    inlineErrors?: boolean; // the children display configuration.failure, so this form does not
     children: Snippet;
   } = $props();
 </script>

@@ -4,10 +4,10 @@
 -->
 <script lang="ts" module>
   export interface DiffViewProps {
-    before: string;
-    value: string;
-    labels: [string, string];
-    readonly?: boolean; // defaults to true
+    before: string; // the text on the left side
+    value: string; // the text on the right side; bind it to receive edits
+    labels: [string, string]; // the headings of the left and the right side
+    readonly?: boolean; // whether the right side is read-only; defaults to true
   }
 
   const load = () => import("../editor/Merge.svelte");

@@ -21,7 +21,7 @@
     readonly?: boolean;
     hint?: string; // placeholder text
     markers?: ErrorMarker[];
-    complete?: CompletionSource;
+    complete?: CompletionSource; // supplies the completions, in place of the language's own
     submit?: () => void; // called on Ctrl+Enter
     extensions?: Extension; // CodeMirror extensions; read once, when the editor mounts
   }

@@ -1,5 +1,7 @@
 <!--
-  Shows an error with the server's own message. Line breaks and position carets are preserved.
+  Shows the message of an error, which is often the server's own text. Whitespace is preserved,
+  because the message of a syntax error quotes the source line, with a caret (^) on the next line
+  under the position of the error.
 -->
 <script lang="ts">
   import { errorMessage } from "../lib/api";

@@ -8,9 +8,11 @@
   import { SECRET_MASK, type Field } from "../lib/fields";
   import ListInput from "./ListInput.svelte";
 
+  // settings holds the value of each field, by field name. The form edits it in place.
   let { fields: allFields, settings = $bindable() }: { fields: Field[]; settings: Record<string, any> } = $props();
 
   const advancedFields = $derived(allFields.filter((field) => field.advanced));
+  // "More settings" starts out open if any of its fields has a value.
   let showAdvanced = $state(untrack(() => advancedFields.some((field) => settings[field.name])));
 </script>
 

@@ -18,7 +18,8 @@
   }: {
     title: string;
     submitLabel: string;
-    ready?: boolean;
+    ready?: boolean; // the input is complete, so the form can be submitted
+    // onSubmit sends the request. The dialog does not close itself afterward; the parent does that.
     onSubmit: () => Promise<void>;
     close: () => void;
     children: Snippet;

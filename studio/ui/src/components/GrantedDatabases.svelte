@@ -1,4 +1,7 @@
-<!-- Lists the databases that a certificate or an API key can access. -->
+<!--
+  Lists the databases that a certificate or an API key can access. Only the lowest clearance,
+  ValidUser, is limited to certain databases; every other clearance covers all of them.
+-->
 <script lang="ts">
   import { LEVEL_LABELS } from "../lib/grants";
   import type { Grant } from "../lib/session.svelte";

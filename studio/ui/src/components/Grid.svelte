@@ -41,25 +41,30 @@
     columns: Column[];
     count: number;
     row: (i: number) => Row | undefined;
-    onVisibleRange?: (from: number, to: number) => void; // the visible rows are [from, to)
+    // onVisibleRange receives the rendered rows, [from, to), which include the overscan rows.
+    onVisibleRange?: (from: number, to: number) => void;
+    // cell renders one cell of row i. active is true in the row that the keyboard acts on.
     cell: Snippet<[row: Row, column: Column, i: number, active: boolean]>;
     selected?: (i: number) => boolean; // if set, each row has a checkbox
-    // extendRange is true if Shift is held. The range runs from the last toggled row to row i.
+    // toggle is called when the user selects or deselects row i. extendRange is true if Shift is
+    // held; the parent should then apply the change from the last toggled row through row i.
     toggle?: (i: number, extendRange: boolean) => void;
     open?: (i: number) => void;
     openOnClick?: boolean; // a single click opens a row, instead of a double click
-    resize?: (column: Column, width: number) => void;
+    resize?: (column: Column, width: number) => void; // if set, column borders can be dragged
     order?: { key: string; descending: boolean }; // the order in which the parent supplies the rows
     sort?: (column: Column) => void;
   } = $props();
 
   const ROW_HEIGHT = 32; // in pixels
   const OVERSCAN_ROWS = 6; // extra rows rendered above and below the visible range
-  // Browsers limit an element's height to between 17 and 33 million pixels. For taller content,
-  // the scroll position is scaled to the full height.
+  // Browsers limit an element's height to between 17 and 33 million pixels. The element that
+  // scrolls is therefore at most this tall (scrollHeight), even if all rows together are taller
+  // (fullHeight). In that case, each scrolled pixel moves the rows by more than a pixel.
   const SCROLL_HEIGHT_MAX = 15_000_000;
 
   let gridHeight = $state(432); // in pixels, including the header
+  // height is the height of the visible rows. The header is as tall as one row.
   const height = $derived(Math.max(ROW_HEIGHT, gridHeight - ROW_HEIGHT));
   let scrollTop = $state(0);
   let activeRow = $state(0);
@@ -67,12 +72,14 @@
 
   const fullHeight = $derived(count * ROW_HEIGHT);
   const scrollHeight = $derived(Math.min(fullHeight, SCROLL_HEIGHT_MAX));
-  // The offset of the first visible pixel within the full height.
+  // top is scrollTop scaled from scrollHeight to fullHeight: the distance from the first row of the
+  // whole list to the first visible pixel. It equals scrollTop unless scrollHeight is capped.
   const top = $derived(scrollHeight > height ? (scrollTop * Math.max(0, fullHeight - height)) / (scrollHeight - height) : 0);
   const from = $derived(Math.max(0, Math.floor(top / ROW_HEIGHT) - OVERSCAN_ROWS));
   const to = $derived(Math.min(count, Math.ceil((top + height) / ROW_HEIGHT) + OVERSCAN_ROWS));
   const indices = $derived(Array.from({ length: Math.max(0, to - from) }, (_, k) => from + k));
   const hasCheckboxes = $derived(selected !== undefined);
+  // The column of checkboxes is 38 pixels wide.
   const columnTemplate = $derived(
     (hasCheckboxes ? "38px " : "") + columns.map((c) => (c.fills ? `minmax(${c.width}px, 1fr)` : `${c.width}px`)).join(" "),
   );
@@ -85,6 +92,7 @@
     viewport.scrollTop = scrollTop = activeRow = 0;
   }
 
+  // activateRow makes row i, clamped to the list, the active row, and scrolls it into view.
   function activateRow(i: number) {
     activeRow = Math.max(0, Math.min(count - 1, i));
     const rowTop = activeRow * ROW_HEIGHT;

@@ -5,10 +5,13 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
 
+  // If card is set, the container is styled as a card without padding.
   let { card = false, children }: { card?: boolean; children: Snippet } = $props();
 
   let isScrollable = $state(false);
-  let overflowsRight = $state(false); // there is more content to the right; phones show no scroll bar for it
+  // overflowsRight is true if there is more content to the right. A shadow indicates that, because
+  // phones show no scroll bar.
+  let overflowsRight = $state(false);
 
   function measure(box: HTMLElement) {
     isScrollable = box.scrollWidth > box.clientWidth;

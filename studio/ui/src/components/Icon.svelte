@@ -1,6 +1,7 @@
 <!--
-  Renders a Lucide icon in a single step. vite.config.ts substitutes this for the library's own
-  component, which is ten times slower. That matters because a page has dozens of icons.
+  Renders a Lucide icon by inserting all its shapes as one string of markup. vite.config.ts
+  substitutes this component for the library's own, which is ten times slower. That matters because
+  a page has dozens of icons.
 -->
 <script lang="ts" module>
   type Shape = [tag: string, attributes: Record<string, string | number>];

@@ -14,7 +14,7 @@
     lines?: boolean;
     placeholder?: string;
     required?: boolean;
-    list?: string;
+    list?: string; // the HTML attribute: the ID of a datalist with suggestions
     onchange?: () => void;
   } = $props();
 

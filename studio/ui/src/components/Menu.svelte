@@ -6,6 +6,8 @@
   import { groups, isInScope, isOffered, views, type View } from "../views";
   import { attention } from "../views/tasks/attention.svelte";
 
+  // view is the open view. The menu highlights its entry, or the entry of its parent view if it has
+  // none. onNavigate is called when the user follows a link.
   let { view, switchDatabase, onNavigate }: { view: View | undefined; switchDatabase: () => void; onNavigate?: () => void } = $props();
 
   let nav: HTMLElement;
@@ -18,7 +20,7 @@
 
   $effect(() => {
     if (!view) return;
-    // wait for the layout of the next frame
+    // Scroll the highlighted entry into view, once the next frame has laid out the menu.
     const frame = requestAnimationFrame(() => nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" }));
     return () => cancelAnimationFrame(frame);
   });

@@ -1,4 +1,7 @@
-<!-- A long-running operation: its progress with a Cancel button, or its outcome. -->
+<!--
+  A long-running operation: its progress with a Cancel button, or its outcome. The description is
+  omitted if it is only the name of the database.
+-->
 <script lang="ts">
   import { formatAgo } from "../lib/format";
   import { cancelOperation, isRunning, type Operation } from "../lib/notifications.svelte";

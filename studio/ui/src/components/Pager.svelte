@@ -9,6 +9,8 @@
 <script lang="ts">
   import { formatCount } from "../lib/format";
 
+  // label names the list for screen readers. start is the index of the first row on the page, size
+  // is the number of rows per page, and total is the number of rows in the list.
   let {
     label,
     start,

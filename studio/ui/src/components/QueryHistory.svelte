@@ -29,6 +29,7 @@
   import Dialog from "./Dialog.svelte";
   import { currentRoute } from "../lib/router.svelte";
 
+  // text and parameters are the editor's current content, which the user can save under a name.
   let {
     kind,
     text,
@@ -37,6 +38,8 @@
     close,
   }: { kind: HistoryKind; text: string; parameters: string; onSelect: (q: SavedQuery) => void; close: () => void } = $props();
 
+  // preferenceKey is the name under which the saved entries are stored. recordRecent stores the
+  // recent entries under another name.
   const preferenceKey = $derived(`${kind}.${currentRoute.database}`);
   let saved = $state(
     loadPreference<SavedQuery[]>(

@@ -25,6 +25,8 @@
     submit: () => void; // called on Ctrl+Enter
   } = $props();
 
+  // The error is marked only until the user edits the text. The marker shows the first line of the
+  // server's message, without the position at its start.
   const markers = $derived.by((): ErrorMarker[] => {
     const error = lastError?.error;
     if (!error?.line || lastError!.text !== text) return [];

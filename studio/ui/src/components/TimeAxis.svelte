@@ -10,6 +10,8 @@
   const TICK_STEPS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 30e3, 60e3, 120e3, 300e3, 600e3, 1800e3, 3600e3];
 
   let width = $state(0);
+  // The ticks use the shortest step that leaves enough space between them, or four hours if none
+  // does. With a step of a second or more, the labels omit the milliseconds.
   const ticks = $derived.by(() => {
     const msPerPixel = (span.to - span.from) / Math.max(1, width);
     const step = TICK_STEPS_MS.find((s) => s / msPerPixel >= TICK_SPACING_MIN) ?? 4 * 3600e3;

@@ -28,12 +28,16 @@
     timeline: Timeline;
     legend: [color: string, name: string][]; // the colors are CSS variables from app.css
     children: Snippet;
-    hover: HoverPoint | null; // set by the parent while the pointer is over a row
+    // The parent sets hover while the pointer is over a row, and this component clears it when the
+    // pointer leaves. The tooltip is shown while hover is set.
+    hover: HoverPoint | null;
     tooltip: Snippet; // describes what is under the pointer
   } = $props();
 
   let container: HTMLDivElement;
 
+  // fractionAt returns the horizontal position of the pointer as a fraction of the width of the
+  // canvases: 0 at their left edge, and 1 at their right edge. It is negative over the row titles.
   const fractionAt = (event: MouseEvent) => {
     const box = container.getBoundingClientRect();
     return (event.clientX - (box.right - timeline.width)) / timeline.width;
@@ -62,6 +66,8 @@
     actions[event.key]!();
   }
 
+  // onWheel pans if Shift is held or the movement is mostly horizontal. Otherwise it zooms around
+  // the time under the pointer.
   function onWheel(event: WheelEvent) {
     if (fractionAt(event) < 0) return; // over the row titles, the wheel scrolls the page
     event.preventDefault();
@@ -70,6 +76,8 @@
     else timeline.zoom(Math.exp(event.deltaY / 400), fractionAt(event));
   }
 
+  // startDrag pans the timeline while the primary button is held. A movement of up to 3 pixels does
+  // not start a drag yet.
   function startDrag(event: PointerEvent) {
     if (event.button !== 0 || fractionAt(event) < 0) return;
     const [x, to] = [event.clientX, timeline.span.to];

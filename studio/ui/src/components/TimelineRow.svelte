@@ -12,8 +12,8 @@
     draw,
     onHover,
   }: {
-    name: string;
-    title?: string;
+    name: string; // identifies the row; tests find the canvas by it
+    title?: string; // the visible text; defaults to name
     note?: string; // shown below the title
     hint?: string; // the tooltip of the title
     label: string; // the accessible name of the canvas
@@ -28,6 +28,8 @@
   let width = $state(0);
   const pixelRatio = Math.min(2, devicePixelRatio);
 
+  // color returns the value of a CSS variable, and caches it. A change of the theme creates a new
+  // function with an empty cache, which also redraws the canvas.
   const color = $derived.by(() => {
     void theme.current;
     const style = getComputedStyle(document.documentElement);

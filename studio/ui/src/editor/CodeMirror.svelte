@@ -60,6 +60,7 @@
       state: EditorState.create({
         doc: value,
         extensions: [
+          // Without the prop submit, run returns false, and the key keeps its default action.
           keymap.of([{ key: "Mod-Enter", run: () => (submit?.(), submit !== undefined) }]),
           lineNumbers(),
           foldGutter(),
@@ -72,6 +73,7 @@
           highlightActiveLineGutter(),
           highlightSelectionMatches(),
           search({ top: true }),
+          // After the user picks a keyword, the list of completions opens again for the next word.
           autocompletion(complete ? { override: [complete], activateOnCompletion: (c) => c.type === "keyword" } : {}),
           skipDuplicateSpace,
           typeOverSelection,

@@ -1,6 +1,6 @@
 <!--
   A side-by-side diff of two texts. Views use components/DiffView.svelte, which loads this
-  component.
+  component. It is mounted in a shadow root, for the reason given in CodeMirror.svelte.
 -->
 <script lang="ts">
   import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
@@ -26,12 +26,13 @@
     "&.cm-merge-a .cm-changedLineGutter": { background: "var(--bad)" },
     "&.cm-merge-b .cm-changedLineGutter": { background: "var(--good)" },
     ".cm-collapsedLines": { background: "var(--hover)", color: "var(--soft)", padding: "3px 10px" },
-    // few fonts have the default symbols
+    // Remove the symbols around the label of collapsed lines, because few fonts have them.
     ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   });
 
-  // MergeView listens only for mouse events. A click that comes from the keyboard has a detail of
-  // 0, and is forwarded as a mousedown.
+  // createCopyButton creates the button that copies one change from the left side to the right.
+  // MergeView listens only for mouse events on it. A click that comes from the keyboard, which has
+  // an event.detail of 0, is therefore forwarded as a mousedown.
   function createCopyButton() {
     const button = document.createElement("button");
     button.textContent = "→";

@@ -25,8 +25,10 @@ function lintJson({ state }: EditorView): Diagnostic[] {
         if (node.type.isError && node.from < from) [from, to] = [node.from, node.to];
       },
     });
-    // something is missing here, so mark the preceding character
+    // An empty range means that something is missing at this position, so mark the preceding
+    // character.
     if (to === from) from = Math.max(0, from - 1);
+    // Some browsers append a quoted excerpt of the text to the message. Remove it.
     return [{ from, to, severity: "error", message: (e as Error).message.replace(/, \.{0,3}".*/s, "") }];
   }
 }

@@ -7,10 +7,12 @@ import { quoteRql } from "../lib/rql";
 import { currentDatabase } from "../lib/state.svelte";
 import { fieldToRql, isQueryable, quoteName, joinPath } from "./rql-names";
 
-// Number of documents from which field names are collected. The newest ones are used, because they
-// best resemble future documents.
+// SAMPLE_SIZE is the number of documents or index entries from which field names are collected. The
+// query has no order by clause, so for a collection these are the least recently changed documents.
 const SAMPLE_SIZE = 20;
 
+// In a Completion, label is the text in the list, apply is the text that is inserted, and detail is
+// shown after the label. For a function, detail lists its parameters.
 const keywordCompletion = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
 const functionCompletion = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
 
@@ -32,6 +34,7 @@ const operators = [
   "as alphaNumeric",
   "distinct",
 ].map((word) => keywordCompletion(word));
+// functions holds the functions to offer in each clause, by the keyword of the clause.
 const functions: Record<string, Completion[]> = {
   where: [
     functionCompletion("search", "field, 'words'"),
@@ -100,8 +103,9 @@ function collectPaths(value: unknown, parentPath: string, paths: Set<string>) {
 
 const fieldCache = new Map<string, Promise<string[]>>(); // field names, by database and source
 
-// loadFields returns the queryable fields of a source: the paths in the documents of a collection,
-// or the fields of an index.
+// loadFields returns the queryable fields of a source, written in RQL. The source is what a from
+// clause names: a collection, whose fields are the paths in its documents, or an index. If the
+// request fails, the result is empty and is not cached.
 function loadFields(source: string, isIndex: boolean): Promise<string[]> {
   const key = `${currentDatabase.name}\n${isIndex}\n${source}`;
   if (!fieldCache.has(key)) {
@@ -113,7 +117,8 @@ function loadFields(source: string, isIndex: boolean): Promise<string[]> {
       });
       const paths = new Set<string>();
       for (const row of Results) collectPaths(row, "", paths);
-      // Index fields are not paths, even though their names may contain dots.
+      // The name of an index field is not a path, even if it contains dots or brackets. Remove the
+      // quotes that joinPath has put around such a name.
       const toRql = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldToRql(path));
       return [...paths].filter(isQueryable).map(toRql).sort();
     };
@@ -125,10 +130,12 @@ function loadFields(source: string, isIndex: boolean): Promise<string[]> {
   return fieldCache.get(key)!;
 }
 
+// LAST_CLAUSE matches the keyword of the last clause in a text.
 const LAST_CLAUSE =
   /\b(from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b)/is;
 
-// Matches a string literal, terminated or not.
+// STRING_LITERAL matches a string literal, terminated or not. Group 1 or 2 holds the closing single
+// or double quote; neither has any text if the literal is unterminated.
 const STRING_LITERAL = /'(?:\\.|[^'\\])*('|$)|"(?:\\.|[^"\\])*("|$)/gs;
 
 // completeSources returns the collection or index names if the text before the cursor ends with
@@ -143,8 +150,9 @@ async function completeSources(before: string): Promise<Completion[] | null> {
   return Results.map((label) => ({ label, type: "class" }));
 }
 
-// completeString completes a name inside the string literal at the cursor. The literal starts at
-// position from.
+// completeString completes a collection or index name inside the string literal at the cursor,
+// whose opening quote is at position `from`. It adds the closing quote unless that already follows
+// the cursor.
 async function completeString({ state, pos }: CompletionContext, from: number): Promise<CompletionResult | null> {
   const quote = state.sliceDoc(from, from + 1);
   const end = state.sliceDoc(pos, pos + 1) === quote ? "" : quote;
@@ -152,6 +160,8 @@ async function completeString({ state, pos }: CompletionContext, from: number): 
   return options ? { from: from + 1, options, validFor: /^[^'"]*$/ } : null;
 }
 
+// completeQuery is the completion source for queries. Unless the user asks for completions
+// (context.explicit), it offers them only within a word or a string, or after certain keywords.
 export async function completeQuery(context: CompletionContext): Promise<CompletionResult | null> {
   const text = context.state.sliceDoc(0, context.pos);
   const lastLiteral = [...text.matchAll(STRING_LITERAL)].at(-1);
@@ -171,14 +181,18 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
     return result(isIndex ? names : [...names, keywordCompletion("index"), keywordCompletion("@all_docs")]);
   }
 
+  // The groups are: 1, the keyword "index"; 2 to 4, the name of the source in single quotes, in
+  // double quotes or unquoted; and 5, its alias. The whole query is searched, not only the part
+  // before the cursor.
   const source = /\bfrom\s+(index\s+)?(?:'([^']+)'|"([^"]+)"|([\w@]+))(?:\s+as\s+(\w+))?/i.exec(context.state.doc.toString());
   const currentClause = LAST_CLAUSE.exec(before)?.[1]?.toLowerCase().replace(/\s+/, " ") ?? "";
   if (!source || currentClause === "")
     return result([keywordCompletion("from"), keywordCompletion("from index"), keywordCompletion("declare function")]);
   const alias = source[5] ? source[5] + "." : "";
   const fields = await loadFields(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
-  // Sections keep their order regardless of how well the options match. After a value or a complete
-  // field name, keywords come first.
+  // The list shows its sections in ascending rank, regardless of how well their options match.
+  // Keywords come last where a field is expected, and otherwise first, as after a value or a
+  // complete field name.
   const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
@@ -190,14 +204,16 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   ]);
 }
 
-// Keywords that a subscription does not support: it reads a collection in the order of its changes,
-// without an index.
+// A subscription does not support these keywords, because it reads a collection in the order in
+// which the documents changed, without an index.
 const UNSUPPORTED_SUBSCRIPTION_KEYWORDS = new Set([
   ...["order by", "group by", "filter", "limit", "update", "index", "from index"],
   ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],
 ]);
 const SUBSCRIPTION_FUNCTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);
 
+// completeSubscription is like completeQuery, but offers only what the query of a subscription
+// supports.
 export async function completeSubscription(context: CompletionContext): Promise<CompletionResult | null> {
   const result = await completeQuery(context);
   const isSupported = (c: Completion) =>

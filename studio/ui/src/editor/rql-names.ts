@@ -1,5 +1,9 @@
 // Writes collection and field names in RQL. A name may contain any character, and must never be
 // parsed as syntax.
+//
+// A path in this file is in the notation of the server's field lists, which differs from RQL. Dots
+// separate the field names, and [] means each item of an array, as in Lines[].Product. A name with
+// special characters is in single quotes, as in 'v1.2'.Name, and a quote within it is doubled.
 
 import { quoteRql } from "../lib/rql";
 
@@ -7,15 +11,16 @@ import { quoteRql } from "../lib/rql";
 const RESERVED_WORDS =
   /^(all|and|as|asc|ascending|between|by|declare|desc|descending|distinct|false|filter|filter_limit|from|group|in|include|index|limit|load|match|not|null|nulls|offset|or|order|select|true|update|where|with)$/i;
 
-const ALIAS = "doc";
+const ALIAS = "doc"; // the alias of the collection, in queries that need one; see needsAlias
 
 // PathSegment is a field name, or null for "each item of an array".
 export type PathSegment = string | null;
 
+// quoteName returns name unchanged if it is a plain identifier and not reserved, or else as a
+// string literal.
 export const quoteName = (name: string) => (/^[A-Za-z_]\w*$/.test(name) && !RESERVED_WORDS.test(name) ? name : quoteRql(name));
 
-// parsePath parses a path in the notation of the server's field lists, such as Lines[].Product or
-// 'v1.2'.Name.
+// parsePath splits a path into its segments: Lines[].Product becomes ["Lines", null, "Product"].
 export function parsePath(path: string): PathSegment[] {
   const matches = path.matchAll(/(?:'((?:[^']|'')*)'|([^.]+?))((?:\[\])*)(?:\.|$)/g);
   return [...matches].flatMap(([, inQuotes, bare, brackets]) => [
@@ -24,7 +29,7 @@ export function parsePath(path: string): PathSegment[] {
   ]);
 }
 
-// joinPath returns the path of the field name in the object at path parent.
+// joinPath returns the path of a field, given its name and the path of the object that contains it.
 export const joinPath = (name: string, parent = "") =>
   (parent && parent + ".") + (/^[^.'[\] ]+$/.test(name) ? name : `'${name.replaceAll("'", "''")}'`);
 
@@ -43,9 +48,12 @@ export function fieldToRql(path: string, alias = ""): string {
   return (alias ? [alias, ...names] : names).join(".");
 }
 
-// Without an alias, the server parses a single quoted name as a path.
+// needsAlias reports whether the first name in path contains a character of the path syntax. The
+// server parses a quoted name on its own, such as 'v1.2', as a path. It takes the name literally
+// only after an alias, as in doc.'v1.2'.
 const needsAlias = (path: string) => /[.'[\]]/.test(parsePath(path)[0] ?? "");
 
+// fromClause returns the from clause for a collection, or for all documents if collection is empty.
 export const fromClause = (collection: string) => `from ${collection ? quoteName(collection) : "@all_docs"}`;
 
 // querySource returns the from clause for a query that uses these paths, and a function that writes

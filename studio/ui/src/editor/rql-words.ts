@@ -10,8 +10,9 @@ const keywords = new Set(
 );
 const literals = new Set(["true", "false", "null"]);
 
-// word is the grammar's specializer. It returns the term ID of a keyword or literal, or -1 for any
-// other name.
+// The parser calls word for each Name token, to find out whether it is a keyword or a literal (see
+// "@external specialize" in rql.grammar). word returns the ID of the grammar term Keyword or
+// Literal, or -1 for any other name.
 export function word(text: string): number {
   const lower = text.toLowerCase();
   return literals.has(lower) ? Literal : keywords.has(lower) ? Keyword : -1;

@@ -27,8 +27,9 @@ export const rqlLanguage: LRLanguage = LRLanguage.define({
       }),
       foldNodeProp.add({ Block: foldInside, Group: foldInside }),
     ],
-    // Parse select { … } as an object expression, a declared time series as a nested query, and all
-    // other blocks as statements.
+    // A Block is text in braces, and is parsed again according to what precedes it. After "select"
+    // or "distinct", it is a JavaScript object expression. After "declare timeseries name(…)", it
+    // contains a nested RQL query. Any other block consists of JavaScript statements.
     wrap: parseMixed((node, input) => {
       if (node.name !== "Block") return null;
       const previous = node.node.prevSibling;

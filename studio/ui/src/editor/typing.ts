@@ -4,6 +4,8 @@ import { pickedCompletion } from "@codemirror/autocomplete";
 import { StateEffect, StateField, type Extension } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
 
+// spaceTyped marks the transaction that swallows a typed space. It resets completionSpace, so that
+// only one space is swallowed.
 const spaceTyped = StateEffect.define<null>();
 
 // completionSpace is the position after the space that a completion has just inserted, or -1 if
@@ -28,8 +30,10 @@ export const skipDuplicateSpace: Extension = [
   }),
 ];
 
-// typeOverSelection replaces a selection with the typed text itself. The browser would copy the
-// style of the old text inline, which the Content Security Policy forbids.
+// typeOverSelection handles typing while text is selected, instead of leaving that to the browser.
+// The browser would copy the style of the replaced text into an inline style, which the Content
+// Security Policy forbids. The editor's input handlers, such as the one that closes brackets, still
+// get the typed text first.
 export const typeOverSelection: Extension = EditorView.domEventHandlers({
   beforeinput(event, view) {
     const { data: text, inputType } = event;

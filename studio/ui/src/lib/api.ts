@@ -9,6 +9,7 @@ import { identify, session, waitForSignIn } from "./session.svelte";
 // proxy adds.
 export const serverRoot = new URL("..", document.baseURI);
 
+// Query holds the query parameters of a URL. It is unrelated to RQL queries.
 export type Query = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
 
 export interface RequestOptions {
@@ -23,7 +24,7 @@ export interface RequestOptions {
 export class ApiError extends Error {
   status: number;
   type: string; // the last segment of the server's error type, such as "InvalidQueryException"
-  body: any;
+  body: any; // the parsed response, or null if it is not JSON
   line?: number; // 1-based
   column?: number; // 1-based
 
@@ -52,10 +53,12 @@ export function apiUrl(path: string, query: Query = {}): URL {
 }
 
 // send makes a request and resolves as soon as the response headers arrive. It throws ApiError for
-// a status of 400 or above.
+// a status of 400 or above. While the sign-in page is shown, it waits for the sign-in before
+// sending.
 //
-// If the session has ended, a GET waits for the next sign-in and is then retried. Any other method
-// fails, because the user may no longer want the change by then.
+// If the server rejects the request because the session has ended, a GET waits for the next sign-in
+// and is then retried. Any other method fails, because the user may no longer want the change by
+// then.
 export async function send(method: string, path: string, options?: RequestOptions): Promise<Response> {
   for (;;) {
     if (untrack(() => session.authError !== null)) await waitForSignIn();

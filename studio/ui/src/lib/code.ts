@@ -10,6 +10,7 @@ export interface ConnectionTarget {
   database: string;
 }
 
+// defaultTarget returns the server that serves the Studio, and the current database.
 export const defaultTarget = (): ConnectionTarget => ({ url: serverRoot.href.replace(/\/$/, ""), database: currentRoute.database });
 
 export const isSecured = ({ url }: ConnectionTarget) => url.startsWith("https:");
@@ -18,16 +19,17 @@ export const isSecured = ({ url }: ConnectionTarget) => url.startsWith("https:")
 export const shellQuote = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
 // stringLiteral returns a string literal that is valid in JavaScript, Go, C# and Python. It escapes
-// more than JSON does: Go source may not contain a byte order mark, and C# has three more line
-// terminators.
+// more than JSON does: Go source may not contain a byte order mark (U+FEFF), and C# also ends a
+// line at U+0085, U+2028 and U+2029. An unpaired surrogate, which Go does not accept, becomes
+// U+FFFD.
 export const stringLiteral = (text: string) =>
   JSON.stringify(text.replace(/\p{Surrogate}/gu, "\ufffd")).replace(
     /[\u0085\u2028\u2029\ufeff]/g,
     (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"),
   );
 
-// curlPost returns the start of a curl command for a route of the database. The flag -L follows the
-// redirect to the responsible node.
+// curlPost returns the start of a curl command that posts to a route of the database. The flag -L
+// makes curl follow the redirect if another node is responsible for the request.
 export function curlPost(target: ConnectionTarget, route: string, flags = "-sSL"): string {
   const url = `${target.url}/databases/${encodeURIComponent(target.database)}/${route}`;
   return `curl ${flags} -X POST ${isSecured(target) ? "--cert client.pem --cacert ca.pem " : ""}\\\n  ${shellQuote(url)}`;

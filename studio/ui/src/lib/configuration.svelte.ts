@@ -5,18 +5,21 @@ import { guardUnsaved, currentRoute } from "./router.svelte";
 
 interface Options<Stored, Draft> {
   path: string; // the configuration is read from PATH/config and written to admin/PATH/config
-  toDraft: (stored: Stored | null) => Draft;
+  toDraft: (stored: Stored | null) => Draft; // stored is null if the server has no configuration
   toStored: (draft: Draft) => Stored;
 }
 
+// Configuration loads and saves one configuration, such as the settings for revisions. Stored is
+// the server's format, and Draft is the form's. While the draft has unsaved changes, leaving the
+// view requires a confirmation.
 export class Configuration<Stored, Draft> {
   draft = $state<Draft>(); // undefined until the configuration is loaded
   stored = $state.raw<Stored | null>(null); // the server's version at the time of loading
   failure = $state.raw<unknown>(null);
-  outdated = $state(false); // the server's version has changed since it was loaded
+  outdated = $state(false); // save() found that the server's version has changed since loading
   busy = $state(false);
 
-  #savedJson = $state("");
+  #savedJson = $state(""); // the draft as it was loaded, to detect changes
   #database = currentRoute.database; // constant, because switching databases recreates the view
   #options: Options<Stored, Draft>;
 

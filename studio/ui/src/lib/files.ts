@@ -6,6 +6,6 @@ export function saveFile(name: string, parts: BlobPart[], type = "application/x-
   link.href = URL.createObjectURL(new Blob(parts, { type }));
   link.download = name;
   link.click();
-  // by then the browser has started to read the blob
+  // Release the blob only after a minute, when the browser has started to read it.
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

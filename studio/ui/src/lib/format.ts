@@ -25,22 +25,25 @@ export function formatDuration(ms: number): string {
   return small.startsWith("0 ") ? large : `${large} ${small}`;
 }
 
-// formatTime formats a server timestamp (UTC, with up to seven fractional digits) as local time.
+// formatTime formats a server timestamp (UTC, with up to seven fractional digits) as local time,
+// such as "2026-12-24 09:41:10". It returns text unchanged if that is not a timestamp.
 export function formatTime(text: string): string {
   const at = new Date(text.replace(/(\.\d{3})\d*/, "$1"));
   if (isNaN(at.getTime())) return text;
+  // Shift the time by the offset of the time zone, so that toISOString yields the local time.
   // Tables show hundreds of times, and toLocaleString would take longer than the rest of the table.
   return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace("T", " ");
 }
 
-// parseTimestamp converts a server timestamp to Unix milliseconds. It keeps up to nine fractional
-// digits, whereas Date keeps only three.
+// parseTimestamp converts a server timestamp, with up to nine fractional digits, to Unix
+// milliseconds. The result keeps fractions of a millisecond, which Date would drop.
 export function parseTimestamp(text: string): number {
   const [whole, fraction = "0"] = text.replace("Z", "").split(".");
   return Date.parse(whole + "Z") + Number("0." + fraction) * 1000;
 }
 
-// formatClock formats Unix milliseconds as the local time of day, including the milliseconds.
+// formatClock formats Unix milliseconds as the local time of day, such as "09:41:10.500". The
+// Swedish locale is used because it writes times as ISO 8601 does.
 export const formatClock = (ms: number) => `${new Date(ms).toLocaleTimeString("sv-SE")}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
 
 // formatAgo returns the time elapsed since a timestamp, in the largest unit that fits.

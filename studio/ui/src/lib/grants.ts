@@ -1,4 +1,4 @@
-// Display names of security clearances and permissions.
+// Display names of clearances, access levels and permissions, which session.svelte.ts defines.
 
 import type { Clearance, Level, Permission } from "./session.svelte";
 
@@ -12,7 +12,8 @@ export const CLEARANCE_LABELS: Record<Clearance, string> = {
 export const LEVEL_LABELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
 
 // describePermission returns the access that a permission requires, such as "read-write access to
-// Shop".
+// Shop". If database is empty, a database permission applies to the whole server, and so requires
+// an operator.
 export function describePermission(permission: Permission, database: string): string {
   if (permission === "cluster admin") return "the clearance Cluster administrator";
   if (permission === "operator" || !database) return "the clearance Operator";

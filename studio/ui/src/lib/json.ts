@@ -4,6 +4,8 @@
 
 const LINE_WIDTH = 80; // in characters; shorter arrays of scalars stay on one line
 
+// skipWhitespace, skipString and skipValue return the position after the whitespace, the string or
+// the value that starts at pos.
 function skipWhitespace(text: string, pos: number): number {
   while (text[pos] === " " || text[pos] === "\n" || text[pos] === "\r" || text[pos] === "\t") pos++;
   return pos;
@@ -13,7 +15,7 @@ function skipString(text: string, pos: number): number {
   for (let end = text.indexOf('"', pos + 1); end > 0; end = text.indexOf('"', end + 1)) {
     let backslashes = 0;
     while (text[end - 1 - backslashes] === "\\") backslashes++;
-    if (backslashes % 2 === 0) return end + 1;
+    if (backslashes % 2 === 0) return end + 1; // an odd number would escape the quote
   }
   return text.length;
 }
@@ -65,10 +67,11 @@ export const rawElements = (text: string): string[] => Array.from(rawEntries(tex
 export const rawObject = (entries: Iterable<[string, string]>): string =>
   `{${Array.from(entries, ([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
 
+// isNested reports whether a raw JSON value is an object or an array.
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
-// formatJson pretty-prints text with two spaces per level. Arrays of scalars that fit in width stay
-// on one line.
+// formatJson pretty-prints text with two spaces per level. indent is the indentation of the line on
+// which text starts. An array of scalars stays on one line if that takes at most width characters.
 export function formatJson(text: string, indent = "", width = LINE_WIDTH): string {
   text = text.trim();
   if (!isNested(text)) return text;

@@ -12,7 +12,9 @@ export interface Feed {
 }
 
 export interface Listener<T> {
-  onMessage(value: T, text: string): void; // text is the raw JSON of the message
+  // onMessage is called for each message, or for each element if the message is an array. text is
+  // always the raw JSON of the whole message.
+  onMessage(value: T, text: string): void;
   onOpen?(feed: Feed): void; // called on every connect, to send the initial messages
   onClose?(): void; // called on every disconnect; the feed reconnects automatically
 }

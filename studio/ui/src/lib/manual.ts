@@ -2,7 +2,7 @@
 
 import { link } from "./router.svelte";
 
-export const FIRST_PAGE = "studio.md";
+export const FIRST_PAGE = "studio.md"; // the page to show if no other one is requested
 
 // manualLink returns the Studio URL of a target such as "backup.md#retention", resolved relative to
 // the page named by from. It returns "" if the target is not a page of the manual.

@@ -1,6 +1,6 @@
 // modal is a Svelte action (use:modal) that opens a dialog as a modal. It focuses the first input,
-// or else the first footer button, which is the harmless one. Closing the dialog restores the
-// previous focus.
+// or else the first button in the footer. Dialogs put Cancel or Close there, so that an accidental
+// Enter does no harm. Closing the dialog restores the previous focus.
 
 import { focusedElement } from "./shortcuts";
 

@@ -10,8 +10,8 @@ const BUSY_POLL_MS = 1000; // polling interval while an operation is running
 const IDLE_POLL_MS = 10_000;
 
 export interface Notice {
-  key: number;
-  at: string;
+  key: number; // unique among notices
+  at: string; // when the notice was created, in ISO 8601
   kind: "done" | "problem";
   text: string;
   link?: { text: string; to: string };
@@ -24,6 +24,7 @@ let lastKey = 0;
 
 type NoticeContent = Omit<Notice, "key" | "at">;
 
+// show displays a notice as a toast. Only the three newest toasts stay visible.
 function show(notice: NoticeContent): Notice {
   const created = { ...notice, key: ++lastKey, at: new Date().toISOString() };
   notices.toasts = [created, ...notices.toasts].slice(0, 3);
@@ -32,6 +33,8 @@ function show(notice: NoticeContent): Notice {
   return created;
 }
 
+// notify displays a notice as a toast, and keeps it in the notification center among the newest
+// 100.
 function notify(notice: NoticeContent) {
   notices.history = [show(notice), ...notices.history].slice(0, 100);
   notices.unread++;
@@ -41,6 +44,7 @@ function notify(notice: NoticeContent) {
 export const showToast = (text: string) => void show({ kind: "done", text });
 
 export const notifySuccess = (text: string, link?: Notice["link"]) => notify({ kind: "done", text, link });
+// notifyError reports e, after context and a colon if context is not empty.
 export const notifyError = (e: unknown, context = "") =>
   notify({ kind: e instanceof CanceledError ? "done" : "problem", text: (context && context + ": ") + errorMessage(e) });
 
@@ -77,6 +81,7 @@ export interface Operation {
 // operations.list holds the server-level operations and the operations of the current database,
 // newest first. The server remembers them, so they survive a page reload.
 export const operations = $state({ list: [] as Operation[] });
+// waiters holds the callbacks of waitForOperation, by operationKey.
 const waiters = new Map<string, (o: Operation) => void>();
 let watchedDatabase = "";
 let timer: ReturnType<typeof setTimeout> | undefined;
@@ -84,6 +89,10 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 const operationKey = (o: { database: string; Id: number }) => `${o.database}/${o.Id}`;
 export const isRunning = (o: Operation) => o.State.Status === "InProgress";
 
+// pollOperations reloads operations.list, resolves the waiters of the operations that have ended,
+// and schedules the next poll. It loads the operations of the server (the database ""), of the
+// watched database, and of every database that has a waiter. It skips those that the user may not
+// read, and databases that are being restored.
 async function pollOperations() {
   clearTimeout(timer);
   const fetchOperations = async (db: string): Promise<Operation[]> => {
@@ -114,8 +123,8 @@ export function watchOperations(db: string): Promise<void> {
   return pollOperations();
 }
 
-// waitForOperation waits until operation id of db, which the caller has started, ends. It returns
-// the result, or throws the operation's error.
+// waitForOperation waits for the end of an operation that the caller has started. db is empty for a
+// server-level operation. It returns the operation's result, or throws its error.
 export async function waitForOperation(db: string, id: number): Promise<any> {
   const finished = new Promise<Operation>((resolve) => waiters.set(`${db}/${id}`, resolve));
   void pollOperations();

@@ -22,7 +22,8 @@ const TITLES: Record<string, string> = {
 export const operationTitle = (o: Operation) => TITLES[o.Kind] ?? splitCamelCase(o.Kind);
 
 // operationProgress returns the completed fraction, from 0 to 1, or undefined if the operation does
-// not report it.
+// not report it. Each kind of operation has its own property names for the completed and the total
+// amount.
 export function operationProgress(o: Operation): number | undefined {
   const progress = o.State.Progress ?? {};
   const [done, total] = [
@@ -38,7 +39,8 @@ export function elapsedText(o: Operation): string {
 }
 
 // ITEM_TYPES maps the item types of export and import files to their singular and plural names, in
-// the order in which forms offer them.
+// the order in which forms offer them. The plural is also the label in those forms, so it is not
+// always a literal plural.
 export const ITEM_TYPES: Record<string, [singular: string, plural: string]> = {
   Documents: ["document", "documents"],
   Attachments: ["attachment", "attachments"],
@@ -60,9 +62,12 @@ const describeItems = (items: Record<string, { WrittenCount: number }>) =>
     .map(([kind, c]) => pluralize(c.WrittenCount, ITEM_TYPES[kind]?.[0] ?? splitCamelCase(kind).toLowerCase(), ITEM_TYPES[kind]?.[1]))
     .join(", ");
 
-// describeReport summarizes the progress or the result of an operation of the given kind.
+// describeReport summarizes a report, which is the progress or the result of an operation of the
+// given kind. Reports have a different shape for each kind, and are recognized by their properties.
+// For an unknown shape, it lists the numeric properties.
 export function describeReport(kind: string, report: any): string {
   if (!report) return "";
+  // An import or an export reports its items.
   if (report.Items) {
     const problems = report.ProblemCount ? `${pluralize(report.ProblemCount, "problem")}` : "";
     const size = report.FileBytes ? `${formatBytes(report.FileBytes)} read` : "";
@@ -74,6 +79,7 @@ export function describeReport(kind: string, report: any): string {
   }
   if (report.Targets) return `${report.Kind} backup to ${report.Targets.map((t: any) => t.Location).join(", ")}`;
   if (report.Summary) return report.Summary; // the result of a restore drill
+  // The result of a backup verification has the list Damaged, which is truthy even if it is empty.
   if (report.Damaged) return `${pluralize(report.Files, "file")} verified, ${formatBytes(report.Bytes)}`;
   if (report.Processed !== undefined) return `${formatCount(report.Processed)} of ${pluralize(report.Total, "document")}`;
   if (report.Total !== undefined) return `${pluralize(report.Total, "document")} ${kind === "DeleteByQuery" ? "deleted" : "processed"}`;

@@ -12,7 +12,7 @@ const CACHED_PAGES_MAX = 32; // pages farthest from the visible range are evicte
 export type PageLoader<Row> = (start: number, size: number, signal: AbortSignal) => Promise<{ rows: Row[]; total: number }>;
 
 export class PagedRows<Row> {
-  count = $state(0);
+  count = $state(0); // number of rows in the whole list, loaded or not
   loaded = $state(false); // true once count is known
   failure = $state<unknown>(null);
 
@@ -25,6 +25,7 @@ export class PagedRows<Row> {
     this.#loader = loader;
   }
 
+  // row returns row i, or undefined if its page is not loaded.
   row = (i: number): Row | undefined => this.#pages.get(Math.floor(i / PAGE_SIZE))?.[i % PAGE_SIZE];
 
   // setVisibleRange loads the rows in [from, to) unless they are cached, and aborts the requests
@@ -46,7 +47,7 @@ export class PagedRows<Row> {
       this.#loadVisible(() => true);
     });
 
-  // close aborts all pending requests.
+  // close aborts all pending requests. The object remains usable.
   close() {
     for (const [page, controller] of this.#pending) this.#abort(page, controller);
   }
@@ -78,6 +79,7 @@ export class PagedRows<Row> {
     if (this.#pending.get(page) === controller) this.#pending.delete(page);
   }
 
+  // #cache stores the rows of a page, and evicts the pages that exceed CACHED_PAGES_MAX.
   #cache(page: number, rows: Row[]) {
     const pages = new Map(this.#pages).set(page, rows);
     const byDistance = [...pages.keys()].sort((a, b) => Math.abs(b - this.#visible.first) - Math.abs(a - this.#visible.first));

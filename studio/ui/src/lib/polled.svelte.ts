@@ -17,8 +17,9 @@ export class Polled<T> {
   #controller: AbortController | undefined;
   #destroyed = false;
 
-  // A change in the result of query triggers a request at once. The interval can be a function of
-  // the last response.
+  // The function query returns the URL query parameters. If reactive state that it reads changes, a
+  // new request is sent at once. interval is the pause between requests in milliseconds, or a
+  // function that computes the pause from the last response.
   constructor(path: string, query: () => Query = () => ({}), interval: number | ((last: T | null) => number) = POLL_MS) {
     [this.#path, this.#query, this.#interval] = [path, query, interval];
     $effect(() => {
@@ -36,6 +37,8 @@ export class Polled<T> {
     this.#controller?.abort();
   }
 
+  // refresh sends a request now, in place of any pending one, and then continues polling. It
+  // records an error in failure instead of throwing it.
   refresh = async () => {
     if (this.#destroyed) return;
     this.#stop();
@@ -50,6 +53,7 @@ export class Polled<T> {
     if (!signal.aborted) this.#scheduleNext();
   };
 
+  // #scheduleNext sets the timer for the next request. No request is sent while the page is hidden.
   #scheduleNext() {
     const interval = typeof this.#interval === "number" ? this.#interval : this.#interval(this.value);
     this.#timer = setTimeout(() => (document.hidden ? this.#scheduleNext() : this.refresh()), interval);

@@ -10,6 +10,8 @@ export interface Route {
   query: Record<string, string>;
 }
 
+// parseRoute parses a URL hash. Without a view, it selects "documents" in a database, and otherwise
+// "databases".
 function parseRoute(hash = location.hash): Route {
   const [path = "", search = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
   const parts = path.split("/").map(decodeURIComponent);
@@ -22,16 +24,18 @@ function parseRoute(hash = location.hash): Route {
 // setQuery.
 export const currentRoute: Route = $state(parseRoute());
 
-let isDirty: (() => boolean) | undefined;
-let currentHash = location.hash;
+let isDirty: (() => boolean) | undefined; // the function passed to guardUnsaved
+let currentHash = location.hash; // the hash of the open view, to restore if a navigation is blocked
 
 // blockedNavigation.to is the destination of a navigation that was blocked by unsaved changes.
 // While it is set, App asks the user to confirm.
 export const blockedNavigation = $state({ to: "" });
 
+// The browser reports a navigation only after it has changed the URL. To block the navigation, the
+// listener puts the previous hash back.
 addEventListener("hashchange", () => {
   if (location.hash === currentHash) return;
-  clearTimeout(throttleTimer);
+  clearTimeout(throttleTimer); // a delayed replaceUrl would overwrite the new hash
   if (isDirty?.()) {
     blockedNavigation.to = location.hash;
     history.replaceState(null, "", currentHash || "#");
@@ -76,7 +80,7 @@ export function navigate(to: string) {
 }
 
 // setQuery changes query parameters of the current view without adding a browser history entry. A
-// value of null or "" removes the parameter.
+// value of null, undefined, false or "" removes the parameter.
 export function setQuery(changes: Record<string, string | number | boolean | null | undefined>) {
   const query: Record<string, string | number | boolean | null | undefined> = { ...currentRoute.query, ...changes };
   const to = link(currentRoute.view, query);
@@ -89,6 +93,8 @@ const URL_THROTTLE_MS = 100;
 let throttleTimer: ReturnType<typeof setTimeout> | undefined;
 let lastWriteAt = 0;
 
+// replaceUrl replaces the URL hash without a navigation. If the last update was too recent, it
+// delays this one, and a later call supersedes it.
 function replaceUrl(to: string) {
   clearTimeout(throttleTimer);
   const wait = lastWriteAt + URL_THROTTLE_MS - Date.now();

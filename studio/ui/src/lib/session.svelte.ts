@@ -3,6 +3,9 @@
 
 import { currentRoute } from "./router.svelte";
 
+// Clearance is the role of a credential in the whole cluster. Level is a credential's access to one
+// database, which only matters for the lowest clearance, ValidUser. Together they determine whether
+// the user has a Permission that a route requires.
 export type Clearance = "ValidUser" | "Operator" | "ClusterAdmin" | "ClusterNode";
 export type Level = "Read" | "ReadWrite" | "Admin";
 
@@ -12,18 +15,22 @@ export interface Grant {
   Permissions: Record<string, Level>; // by database name; applies to the clearance ValidUser
 }
 
+// Caller is the current user, as the route certificates/whoami describes them.
 export interface Caller extends Grant {
   Name: string;
   Thumbprint: string; // the certificate's thumbprint, or the ID of an API key
+  // Via is how the user was authenticated: not at all, by a client certificate, by a token for an
+  // API key, or by the session cookie that the Studio gets for an API key.
   Via: "unsecured" | "certificate" | "key" | "session";
-  Secured: boolean; // the node has TLS, although this page may be served by another listener
-  UnsecuredUrls?: string[] | null; // sent only to operators
+  Secured: boolean; // the node has TLS, even if this page came from a listener without it
+  UnsecuredUrls?: string[] | null; // listeners without authentication; sent only to operators
 }
 
 // The permissions that the server's routes require. Each one includes all earlier ones.
 const PERMISSIONS = ["user", "read", "write", "admin", "operator", "cluster admin"] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
+// GRANTED_PERMISSION holds the highest permission that each clearance or level grants.
 const GRANTED_PERMISSION: Record<Clearance | Level, Permission> = {
   ValidUser: "user",
   Read: "read",
@@ -66,13 +73,15 @@ export const isAuthenticated = () => session.me !== null && session.me.Via !== "
 let pendingIdentify: Promise<void> | undefined;
 let signInWaiters: (() => void)[] = [];
 
-// identify asks the server for the identity of the current user. Concurrent calls share one
-// request, because the server throttles clients that it rejects often.
+// identify asks the server for the identity of the current user, and stores the outcome in session.
+// It never throws. Concurrent calls share one request, because the server throttles a client whose
+// requests it has rejected many times.
 export const identify = () => (pendingIdentify ??= fetchIdentity().finally(() => (pendingIdentify = undefined)));
 
 async function fetchIdentity() {
   try {
-    // This request bypasses api.ts, which waits for its result.
+    // This request cannot use the function send of api.ts, because send waits for a sign-in, which
+    // only this request can detect, and calls identify after a rejection.
     const response = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
     const body = await response.json().catch(() => null);
     if (response.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.authError = body.Message;

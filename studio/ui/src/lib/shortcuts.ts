@@ -1,4 +1,4 @@
-// Keyboard shortcuts that work regardless of which element has the focus.
+// Keyboard shortcuts that are not tied to a particular element.
 
 export interface Shortcut {
   keys: string; // for example "?", "mod+k" (Ctrl, or Cmd on a Mac) or "g d" (a sequence)
@@ -33,6 +33,9 @@ function isTyping(event: Event) {
   return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
 }
 
+// Shortcuts are ignored while a dialog is open. While the user is typing, only those with Ctrl or
+// Cmd work. A plain key that matches no shortcut is remembered for one second, because it may start
+// a sequence.
 addEventListener("keydown", (event) => {
   const mod = event.ctrlKey || event.metaKey;
   if (event.defaultPrevented || event.altKey || event.isComposing || (!mod && isTyping(event)) || document.querySelector("dialog[open]"))
@@ -48,5 +51,6 @@ addEventListener("keydown", (event) => {
   shortcut.run();
 });
 
+// formatShortcut returns keys for display: "mod+k" becomes "Ctrl K", or "⌘K" on a Mac.
 export const formatShortcut = (keys: string) =>
   keys.replace("mod+", /Mac/.test(navigator.platform) ? "⌘" : "Ctrl ").replace(/\b[a-z]$/, (k) => k.toUpperCase());

@@ -13,11 +13,14 @@ export interface Database {
   Disabled: boolean;
   IsEncrypted: boolean;
   LockMode: string;
-  SurvivesNodeLoss: boolean;
+  SurvivesNodeLoss: boolean; // a complete replica is left after the loss of any one node
   // tags of the nodes that hold a replica
   NodesTopology: { Members: string[]; Promotables: string[] };
+  // LastProven is when a restore drill, which is a test restore of a backup, last succeeded.
   Backup: { HasSchedule: boolean; LastProven: string | null; Warning: string | null };
   DatabaseState?: string;
+  // RestoredFrom is set if the database was restored from a backup. TasksOff is true from the end
+  // of the restore until a user resumes the tasks of the database.
   RestoredFrom?: { Database: string; Time: string; TasksOff: boolean } | null;
 }
 
@@ -45,12 +48,14 @@ export interface Stats {
 export const server = $state({
   databases: null as Database[] | null, // null until the list is loaded
   reachable: true,
-  node: "",
+  node: "", // the tag of the node that serves the Studio, such as "A"
   version: "",
 });
 
 export const findDatabase = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
 
+// currentDatabase is the database that selectDatabase has selected. collections maps the name of
+// each collection to its number of documents.
 export const currentDatabase = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
 
 let timer: ReturnType<typeof setTimeout> | undefined;

@@ -26,6 +26,7 @@ export class Tail<Row> {
     if (this.#atTop && this.pendingCount > 0) this.refresh();
   };
 
+  // add takes new rows, oldest first.
   add(newRows: Row[]) {
     const added = newRows.filter(this.#matches);
     this.#all.push(...newRows);
@@ -38,6 +39,7 @@ export class Tail<Row> {
     }
   }
 
+  // refresh displays all retained rows that match, including those that were held back.
   refresh() {
     this.rows = this.#all.filter(this.#matches).reverse();
     this.pendingCount = 0;

@@ -19,13 +19,15 @@ const RANGE_MS_MAX = 24 * 3600e3;
 export class Timeline {
   width = $state(800); // width of the canvases, in pixels
   recorded = $state(false); // the data comes from a file, so there is no live mode
-  dragging = false;
+  dragging = false; // the user is panning with the pointer
   #now = $state(Date.now()); // the current time on the server
   #clockOffset = 0; // milliseconds by which the server's clock is ahead of the browser's
   #dataRange: () => readonly [number, number] | undefined;
 
+  // length is the duration of the visible range in milliseconds, one minute by default. It comes
+  // from the URL parameter "span", whereas the property span below is the range itself.
   length = $derived(Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, Number(currentRoute.query.span) * 1000 || 60_000)));
-  #pausedAt = $derived(Number(currentRoute.query.at) || 0);
+  #pausedAt = $derived(Number(currentRoute.query.at) || 0); // 0 while following the clock
   paused = $derived(this.#pausedAt > 0);
   span = $derived<TimeRange>({
     from: (this.#pausedAt || this.#now - LIVE_DELAY_MS) - this.length,
@@ -37,7 +39,7 @@ export class Timeline {
   constructor(dataRange: () => readonly [number, number] | undefined) {
     this.#dataRange = dataRange;
     // The server's clock may differ from the browser's. The Date header of a response gives the
-    // server's time to the second.
+    // server's time, but only to the second, so a difference of up to 1.5 seconds is ignored.
     send("GET", "build/version").then(
       (response) => {
         const offset = new Date(response.headers.get("Date") ?? "").getTime() - Date.now();
@@ -58,10 +60,11 @@ export class Timeline {
     });
   }
 
+  // #end returns the latest time at which the visible range can end.
   #end = () => (this.recorded ? Infinity : Date.now() + this.#clockOffset - LIVE_DELAY_MS);
 
-  // show stores the visible range in the URL. A range that would extend into the future resumes
-  // following the clock.
+  // show stores a new visible range in the URL, given its end and its length in milliseconds. If
+  // the range would extend into the future, the timeline follows the clock again.
   show(to: number, length = this.length) {
     length = Math.max(RANGE_MS_MIN, length);
     setQuery({ span: Number((length / 1000).toPrecision(6)), at: to >= this.#end() ? null : Math.round(to * 1000) / 1000 });
@@ -79,6 +82,8 @@ export class Timeline {
 
   resume = () => this.recorded || setQuery({ at: null });
 
+  // showAll shows all data, with a margin of 1% on each side. The range ends just before #end at
+  // the latest, so that the timeline is paused.
   showAll = () => {
     const dataRange = this.#dataRange();
     if (dataRange)

@@ -4,7 +4,7 @@
 import { get, type Query } from "./api";
 
 // RequestGroup sums the requests that ended in the same second, with the same database, route and
-// status.
+// status. The sizes and the elapsed time are totals over those requests.
 export interface RequestGroup {
   Time: string;
   HttpMethod: string;
@@ -19,7 +19,7 @@ export interface RequestGroup {
 export interface TrafficHistory {
   From: string;
   To: string;
-  LastRequestId: number;
+  LastRequestId: number; // the sums include the requests up to this ID
   Results: RequestGroup[];
 }
 

@@ -1,4 +1,9 @@
-<!-- The access views. An unsecured node is not queried for features that it lacks. -->
+<!--
+  Selects one of the three access views by the URL: the credentials, the audit log or the
+  certificate authority. On a node without TLS and authentication, these features are usually
+  missing. AccessLayout then shows instructions in place of the view, so that the view sends no
+  requests.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -11,7 +16,8 @@
   import AccessLayout from "./AccessLayout.svelte";
   import Credentials from "./Credentials.svelte";
 
-  // An unsecured node has an audit log only if a folder is configured for it.
+  // isAudited reports whether the node has an audit log. An unsecured node has one only if a folder
+  // is configured for it. If the check fails, the markup below assumes that there is a log.
   async function isAudited() {
     if (session.me?.Secured) return true;
     const { Settings } = await get<{ Settings: Setting[] }>("admin/configuration/settings");

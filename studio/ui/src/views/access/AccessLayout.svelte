@@ -11,8 +11,8 @@
   import { session } from "../../lib/session.svelte";
   import Copyable from "./Copyable.svelte";
 
-  // missingFeature names the feature that an unsecured node lacks. It is empty if the node has what
-  // the view shows.
+  // missingFeature names what the view shows, for the message that an unsecured node lacks it. On a
+  // secured node it has no effect. If it is empty, the view is shown on an unsecured node too.
   let { missingFeature, children }: { missingFeature: string; children: Snippet } = $props();
 
   const TABS = { access: "People and programs", audit: "Audit log", authority: "Certificate authority" };

@@ -1,6 +1,6 @@
 <!--
-  The API keys, grouped by account. An account has several keys while its programs switch from one
-  to the next.
+  The API keys, grouped by account. An account is the name of the program or person that uses a key.
+  It has several keys while its programs switch from an old key to a new one.
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
@@ -15,10 +15,13 @@
   import Expires from "./Expires.svelte";
   import NewKey from "./NewKey.svelte";
 
+  // filter is the search text, in lower case. onChange asks the parent to reload the keys.
   let { apiKeys, filter, onChange }: { apiKeys: ApiKey[]; filter: string; onChange: () => void } = $props();
 
   let dialog = $state.raw<{ action: "edit" | "replace" | "revoke"; apiKey: ApiKey } | null>(null);
 
+  // accounts holds the matching keys of each account, newest first. Accounts with a key that has
+  // expired or expires soon come first, and the order is otherwise alphabetical.
   const accounts = $derived.by(() => {
     const byAccount = new Map<string, ApiKey[]>();
     for (const apiKey of [...apiKeys].sort((a, b) => a.Account.localeCompare(b.Account) || b.CreatedAt.localeCompare(a.CreatedAt))) {
@@ -29,6 +32,7 @@
     return [...byAccount].sort(([, a], [, b]) => urgency(b) - urgency(a));
   });
 
+  // isOwn reports whether the user signed in with apiKey. Thumbprint then holds the key's ID.
   const isOwn = (apiKey: ApiKey) => apiKey.Id === session.me?.Thumbprint;
 
   function close() {

@@ -1,4 +1,7 @@
-<!-- This node's audit log, newest first, with a button that verifies its hash chain. -->
+<!--
+  This node's audit log, newest first, with a button that verifies its hash chain. Each entry
+  contains the hash of the previous one, so the verification detects changed and removed entries.
+-->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
@@ -13,21 +16,24 @@
     Number: number;
     Time: string;
     Caller: string;
-    Via: string;
-    From: string;
+    Via: string; // the kind of credential
+    From: string; // the client's IP address
     Action: string;
     Target: string;
     Outcome: string;
-    Status: number;
-    Credential?: string;
+    Status: number; // the HTTP status code
+    Credential?: string; // the ID of the credential, such as a thumbprint
     Reason?: string;
     Count?: number; // number of rejected requests that this entry represents
   }
 
   const PAGE_SIZE = 50;
 
-  // The server can only page backward, so the URL keeps the cursor of each visited page. The last
-  // cursor is the current page, and Newer returns to the previous one.
+  // A page is requested by a cursor, which is an entry number: the page holds the entries before
+  // it. The server can only page toward older entries, so the URL parameter "before" lists the
+  // cursors of all visited pages, separated by "-". The last cursor selects the current page, and
+  // the button Newer removes it. Just after a click on Older, the previous page is still displayed
+  // and ends at the current cursor; Older is disabled during that time.
   const pageCursors = $derived(currentRoute.query.before?.match(/\d+/g) ?? []);
   const before = $derived(pageCursors.at(-1));
   // One extra entry is requested, to find out whether older entries exist.
@@ -44,8 +50,8 @@
     [verifying, verification, failure] = [true, null, null];
     try {
       verification = await get("admin/audit/verify");
-    } catch (entry) {
-      failure = entry;
+    } catch (e) {
+      failure = e;
     }
     verifying = false;
   }

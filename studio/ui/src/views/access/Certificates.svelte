@@ -1,4 +1,6 @@
-<!-- The client certificates. Certificates that need attention come first. -->
+<!--
+  The client certificates. Those that have expired or expire soon come first.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import GrantedDatabases from "../../components/GrantedDatabases.svelte";
@@ -12,6 +14,7 @@
   import Expires from "./Expires.svelte";
   import NewCertificate from "./NewCertificate.svelte";
 
+  // filter is the search text, in lower case. onChange asks the parent to reload the certificates.
   let { certificates, filter, onChange }: { certificates: Certificate[]; filter: string; onChange: () => void } = $props();
 
   let dialog = $state.raw<{ action: "edit" | "replace" | "revoke"; certificate: Certificate } | null>(null);

@@ -4,6 +4,7 @@
 
   import { copy } from "../../lib/clipboard";
 
+  // noun completes the label of the button: "key" gives "Copy key".
   let { text, noun }: { text: string; noun: string } = $props();
 </script>
 

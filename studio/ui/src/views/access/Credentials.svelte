@@ -1,4 +1,7 @@
-<!-- Lists all credentials with their permissions, and points out which ones expire soon. -->
+<!--
+  Lists the certificates and API keys with their permissions, and points out which ones expire soon.
+  Cluster administrators also see the join tokens.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -19,12 +22,13 @@
   const certificates = new Polled<{ Results: Certificate[] }>("admin/certificates", () => ({ metadataOnly: true }));
   const keys = new Polled<{ Results: ApiKey[] }>("admin/api-keys");
 
-  let tokens = $state<JoinTokens>();
+  let tokens = $state<JoinTokens>(); // the component, which loads the join tokens itself
   let dialog = $state<"" | "certificate" | "upload" | "key" | "token">("");
 
   const filter = $derived((currentRoute.query.filter ?? "").trim().toLowerCase());
   const failure = $derived(certificates.failure ?? keys.failure);
 
+  // close closes the dialog, and reloads the list to which the dialog may have added an item.
   function close() {
     void (dialog === "token" ? tokens : dialog === "key" ? keys : certificates)?.refresh();
     dialog = "";

@@ -7,6 +7,8 @@
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
+  // Only an API key has the property Id, so `"Id" in credential` distinguishes it from a
+  // certificate.
   let { credential, close }: { credential: Certificate | ApiKey; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)

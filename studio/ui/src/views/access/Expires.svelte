@@ -3,8 +3,10 @@
   import { formatTime } from "../../lib/format";
   import { expiresSoon, msUntil, formatTimeLeft } from "./access";
 
-  // With noWarning, an upcoming expiration is not highlighted. The component takes the whole item,
-  // not just the date, so that every server response updates the relative time.
+  // With noWarning, an upcoming expiration is not highlighted.
+  //
+  // The component takes the whole item, not just the date. The date stays the same, but each poll
+  // delivers a new item object, and that makes Svelte compute the remaining time again.
   let { item, noWarning = false }: { item: { NotAfter: string | null }; noWarning?: boolean } = $props();
 </script>
 

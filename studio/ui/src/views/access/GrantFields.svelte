@@ -1,6 +1,6 @@
 <!--
-  Form fields for the clearance of a certificate or an API key, and for a user's access to each
-  database.
+  Form fields for the clearance of a certificate or an API key. For the clearance ValidUser, they
+  also set the access to each database.
 -->
 <script lang="ts">
   import { CLEARANCE_LABELS, LEVEL_LABELS } from "../../lib/grants";
@@ -17,11 +17,15 @@
   };
 
   const initialGrant = $state.snapshot(grant);
+  // The form offers the clearances that the signed-in user may manage. It offers ClusterNode only
+  // if the credential already has that clearance.
   const clearances = (Object.keys(DESCRIPTIONS) as Clearance[]).filter(
     (c) => mayManage(c) && (c !== "ClusterNode" || c === initialGrant.SecurityClearance),
   );
 
-  // A grant may name databases that don't exist, or spell their names in a different case.
+  // A grant may name databases that don't exist, or spell their names in a different case. The list
+  // therefore has the server's databases and the grant's, each once. If the spellings differ, it
+  // uses the grant's, which is the key in grant.Permissions.
   const databaseNames = $derived.by(() => {
     const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(initialGrant.Permissions)];
     return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];

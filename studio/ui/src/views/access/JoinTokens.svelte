@@ -8,12 +8,13 @@
   import Expires from "./Expires.svelte";
   import { Polled } from "../../lib/polled.svelte";
 
+  // filter is the search text, in lower case.
   let { filter }: { filter: string } = $props();
 
   const tokens = new Polled<{ Results: JoinToken[] }>("admin/join-tokens");
   export const refresh = tokens.refresh;
 
-  let revoking = $state.raw<JoinToken | null>(null);
+  let revoking = $state.raw<JoinToken | null>(null); // the token in the open confirmation dialog
 
   const displayName = (token: JoinToken) => token.Name || token.Id;
   const matching = $derived(tokens.value?.Results.filter((token) => displayName(token).toLowerCase().includes(filter)));

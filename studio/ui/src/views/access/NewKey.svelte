@@ -9,12 +9,16 @@
   import GrantFields from "./GrantFields.svelte";
   import SecretDialog from "./SecretDialog.svelte";
 
+  // replacing is the key whose account and permissions the new key starts with. accounts holds the
+  // names to suggest for the account.
   let { replacing, accounts, close }: { replacing?: ApiKey; accounts: string[]; close: () => void } = $props();
 
+  // A validDays of 0 means no expiration, which is the default if the replaced key has none.
   // svelte-ignore state_referenced_locally (only the initial value is needed)
   let [account, grant, validDays] = $state([replacing?.Account ?? "", toGrant(replacing), replacing?.NotAfter === null ? 0 : 365]);
+  // The default name is today's date. The Swedish locale writes it as YYYY-MM-DD.
   let name = $state(new Date().toLocaleDateString("sv-SE"));
-  let key = $state("");
+  let key = $state(""); // the secret, once the server has created the key
 
   async function create() {
     const body = { Account: account.trim(), Name: name.trim(), NotAfter: expiryAfterDays(validDays), ...toGrant(grant) };

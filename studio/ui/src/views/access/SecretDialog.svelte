@@ -5,6 +5,7 @@
   import Dialog from "../../components/Dialog.svelte";
   import Copyable from "./Copyable.svelte";
 
+  // text is the secret, and noun names it on the Copy button, such as "key".
   let { title, text, noun, close, children }: { title: string; text: string; noun: string; close: () => void; children: Snippet } =
     $props();
 </script>

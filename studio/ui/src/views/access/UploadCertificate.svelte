@@ -15,13 +15,15 @@
   let password = $state("");
   let grant = $state(toGrant());
 
+  // selectFile also fills in an empty name with the file's name, without its extension.
   function selectFile(selected?: File) {
     file = selected;
     name ||= selected?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
   }
 
-  // readBase64 returns the content of a file in Base64. The private key in a PEM file is stripped,
-  // so it never leaves the browser.
+  // readBase64 returns the content of a file in Base64. Of a PEM file it returns only the
+  // certificates, so a private key in it never leaves the browser. A binary file (DER or PFX) is
+  // returned whole.
   async function readBase64(file: File) {
     if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
     const raw = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join("");

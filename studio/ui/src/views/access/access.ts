@@ -15,14 +15,14 @@ export interface ApiKey extends Grant {
   Account: string;
   Name: string;
   CreatedAt: string;
-  NotAfter: string | null;
+  NotAfter: string | null; // the expiration time; null means never
   LastUsed: string | null;
 }
 
 export interface JoinToken {
   Id: string;
   Name: string;
-  Role: "Member" | "Watcher";
+  Role: "Member" | "Watcher"; // the role of the joining node; a watcher does not vote
   CreatedBy: string;
   NotAfter: string;
   MaxUses: number; // 0 means unlimited
@@ -37,6 +37,8 @@ export const VISIBLE_MAX = 100; // rows per list; a cluster may have thousands
 // gives Infinity.
 export const msUntil = (notAfter: string | null) => (notAfter === null ? Infinity : parseTimestamp(notAfter) - Date.now());
 
+// expiresSoon reports whether a credential expires within EXPIRY_WARNING_DAYS, or has already
+// expired.
 export const expiresSoon = (notAfter: string | null) => msUntil(notAfter) < EXPIRY_WARNING_DAYS * DAY_MS;
 
 // formatTimeLeft returns text such as "in 59 min" or "in 9 days".
@@ -50,8 +52,9 @@ export function formatTimeLeft(ms: number): string {
 // expires.
 export const expiryAfterDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
 
-// toGrant returns the permission properties for a request. Only the clearance ValidUser has
-// per-database permissions.
+// toGrant copies the clearance and the permissions out of a credential or a form, for editing or
+// for a request. Only the clearance ValidUser has per-database permissions. Without an argument, it
+// returns a grant with access to no database.
 export const toGrant = (grant?: Grant): Grant => ({
   SecurityClearance: grant?.SecurityClearance ?? "ValidUser",
   Permissions: grant?.SecurityClearance === "ValidUser" ? { ...grant.Permissions } : {},
@@ -65,8 +68,9 @@ export function findReplaced(list: Certificate[]): Set<Certificate> {
   return new Set(list.filter((c) => c.NotBefore < (newest.get(c.Name) ?? "")));
 }
 
-// summarizeExpirations returns the status summary: which credentials have expired or will expire
-// soon.
+// summarizeExpirations returns the props of a StatusSummary that says which credentials have
+// expired or will expire soon. It ignores credentials that have a successor: replaced certificates,
+// and the keys of a "covered" account, which has a key that does not expire soon.
 export function summarizeExpirations(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
   const replaced = findReplaced(certificates);
   const coveredAccounts = new Set(keys.filter((k) => !expiresSoon(k.NotAfter)).map((k) => k.Account));

@@ -6,6 +6,8 @@
   import AnalyzerEditor from "./AnalyzerEditor.svelte";
 
   const name = $derived(currentRoute.query.name ?? "");
+  // loading is the promise of all analyzers. "void name" makes it depend on the name, so that the
+  // list is loaded again when the URL names another analyzer, such as one that was just created.
   const loading = $derived((void name, loadAnalyzers(currentRoute.database)));
 </script>
 

@@ -14,9 +14,10 @@
   import { isJsonDefinition, mayChange, analyzersPath, sameName, type Analyzer } from "./analyzers";
   import DeleteAnalyzer from "./DeleteAnalyzer.svelte";
 
+  // analyzer is undefined for a new analyzer. all holds every analyzer that the database can use.
   let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
 
-  // The parent recreates this component for another analyzer.
+  // The props are read only once, because the parent recreates this component for another analyzer.
   const { analyzer, all } = untrack(() => ({ ...props }));
   const database = currentRoute.database;
   const DEBOUNCE_MS = 250; // delay after a keystroke before the server is queried
@@ -27,16 +28,18 @@
   let savedCode = $state(analyzer?.Code ?? DEFAULT_CODE);
   let serverWide = $state(analyzer?.ServerWide ?? false);
   let sampleText = $state("The waiters were serving Crème Brûlée at 2 cafés");
+  // result holds the terms that the server has produced from sampleText with the current code.
   let result = $state.raw<{ Terms: string[]; Truncated: boolean } | null>(null);
   let validationError = $state.raw<unknown>(null); // an error in the code or the sample text
   let saveError = $state(""); // the error of the last save
   let busy = $state(false);
-  let deleting = $state(false);
+  let deleting = $state(false); // the dialog that confirms the deletion is open
 
   const editable = $derived(analyzer ? mayChange(analyzer) : may("admin"));
   const changed = $derived(code !== savedCode || (!analyzer && name !== ""));
-  // A database's own analyzer may shadow a server-wide one, but no analyzer must be overwritten by
-  // accident.
+  // duplicate is an existing analyzer whose name a new analyzer may not take, so that nothing is
+  // overwritten by accident. There is one exception: a new analyzer of this database may have the
+  // name of a server-wide one, which it then shadows.
   const duplicate = $derived(analyzer ? undefined : all.find((a) => sameName(a.Name, name.trim()) && (serverWide || !a.ServerWide)));
   const markers = $derived(
     validationError instanceof ApiError && validationError.line
@@ -46,6 +49,7 @@
 
   guardUnsaved(() => editable && changed);
 
+  // Test the code on the server whenever the input changes. The first test runs without a delay.
   $effect(() => {
     const body = { Name: name.trim(), Code: code, Text: sampleText };
     const controller = new AbortController();

@@ -31,9 +31,13 @@ export const mayChange = (a: Analyzer) => may(a.ServerWide ? "operator" : "admin
 
 export const deleteAnalyzer = (database: string, a: Analyzer) => del(analyzersPath(database, a.ServerWide), { query: { name: a.Name } });
 
+// isJsonDefinition reports whether code is meant as JSON rather than as a C# class: it starts with
+// a brace, or is blank.
 export const isJsonDefinition = (code: string) => /^\s*(\{|$)/.test(code);
 
-// describeSteps lists the tokenizer and the filters of an analyzer, in order.
+// describeSteps lists the tokenizer and the filters of an analyzer, in order. A filter is either a
+// name, or an object whose only key is the name, as in {"Length": [2, 50]}. For code that is not
+// JSON, it returns "C# class".
 export function describeSteps(code: string): string {
   try {
     const { Tokenizer, Filters } = JSON.parse(code);

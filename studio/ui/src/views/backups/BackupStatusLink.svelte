@@ -1,6 +1,7 @@
 <!--
-  The backup status of a database in a list: when a restore drill last proved a backup, or what is
-  missing.
+  The backup status of a database in a list: the server's warning, or else when a backup was last
+  proven. A backup is proven once a restore drill, which is a test restore, has succeeded. For
+  administrators of an enabled database, the text links to its backups.
 -->
 <script lang="ts">
   import { formatAgo } from "../../lib/format";

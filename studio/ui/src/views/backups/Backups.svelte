@@ -1,6 +1,7 @@
 <!--
   The backups of a database: whether its data can be restored, to which points in time, and which
-  restore drills prove it.
+  restore drills (test restores) prove it. A schedule makes backups, and writes them to one or more
+  targets, such as a folder or an S3 bucket.
 -->
 <script lang="ts">
   import Archive from "@lucide/svelte/icons/archive";
@@ -41,16 +42,19 @@
   const database = currentRoute.database;
   const polled = new Polled<Status>(databasePath(database, "admin/backups"), undefined, 1000);
 
-  // The choices in the "Back up now" dialog, or null while it is closed.
+  // The choices in the "Back up now" dialog, or null while it is closed. id is the TaskId of the
+  // chosen schedule.
   let dialog = $state<{ id: number; action: BackupAction } | null>(null);
 
   const status = $derived(polled.value);
-  const now = $derived(status ? parseTime(status.Now) : 0);
+  const now = $derived(status ? parseTime(status.Now) : 0); // server time, in Unix milliseconds
   const schedules = $derived(status?.Tasks ?? []);
   const enabledSchedules = $derived(schedules.filter((schedule) => !schedule.Disabled));
   const summary = $derived(status && summarizeBackups(database, status));
 
   const metrics = $derived.by((): KeyMetric[] => {
+    // unprotectedMs is the age of the oldest write that may be in no backup. A write is protected
+    // once any target has it, so the most up-to-date target counts.
     const [unprotectedMs] = schedules
       .flatMap((schedule) => schedule.Targets.flatMap((t) => unprotectedDuration(schedule, t, now) ?? []))
       .sort((a, b) => a - b);
@@ -88,6 +92,8 @@
     await polled.refresh();
   }
 
+  // actionRunner returns the prop run for the cards of a schedule. That function starts an action,
+  // and reports a failure to start it as a notification.
   const actionRunner = (schedule: Schedule) => (action: BackupAction) =>
     startAndNotify(schedule, action).catch((e) => notifyError(e, `Couldn't start the ${ACTION_TITLES[action].toLowerCase()}`));
 

@@ -1,5 +1,7 @@
 <!-- An input for a cron schedule, with the next run times as computed by the server. -->
 <script lang="ts" module>
+  // NextRuns is the server's response for one cron expression: its next run times, or why it is
+  // invalid.
   export interface NextRuns {
     Next: string[] | null;
     Error: string | null;
@@ -13,6 +15,8 @@
   let { label, value = $bindable(), nextRuns }: { label: string; value: string; nextRuns: NextRuns | undefined } = $props();
 
   const id = $props.id();
+  // preset is the selected option of the drop-down list: one of PRESETS, "" for no schedule, or
+  // "custom" for any other expression.
   const preset = $derived(value.trim() === "" || PRESETS.includes(value.trim()) ? value.trim() : "custom");
 </script>
 

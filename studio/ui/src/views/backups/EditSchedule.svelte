@@ -16,12 +16,17 @@
   const database = currentRoute.database;
   const id = $derived(Number(currentRoute.query.id ?? 0));
 
+  // loadSchedules returns the schedules that can be edited here: the database's own, or the
+  // server-wide ones if no database is open.
   async function loadSchedules(): Promise<Definition[]> {
     if (!database) return (await get(`${SERVER_WIDE_PATH}/tasks`, { query: { type: "Backup" } })).Results;
     const { Tasks } = await get<Status>(databasePath(database, "admin/backups"));
     return Tasks.filter((s) => !s.ServerWide).map((s) => ({ ...s.Definition, TaskId: s.TaskId, Name: s.Name, Disabled: s.Disabled }));
   }
 
+  // load returns the schedule with the ID in the URL, or undefined if there is none. If the URL has
+  // no ID, load returns a new schedule with the recommended settings, an unused name, and the kind
+  // of target that the URL parameter "target" names.
   async function load(): Promise<Definition | undefined> {
     const target = TARGET_KINDS.find((kind) => kind === currentRoute.query.target) ?? "Local";
     const schedules = await loadSchedules();
@@ -32,6 +37,8 @@
     return { ...recommendedDefinition(target), Name };
   }
 
+  // usedNames holds the names that a new schedule must not take. It stays empty for an existing
+  // schedule.
   let usedNames = $state.raw<string[]>([]);
 </script>
 

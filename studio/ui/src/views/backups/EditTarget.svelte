@@ -16,6 +16,8 @@
     taskId: number; // the task whose stored secrets the test uses
   } = $props();
 
+  // lastTest.request is the body that was tested. A success is shown only while the settings still
+  // produce the same body, which is kept as JSON text for that comparison.
   let lastTest = $state.raw({ request: "", location: "", error: "" });
   let busy = $state(false);
 
@@ -44,8 +46,8 @@
   <div class="test">
     <button type="button" class="button" onclick={test}>{busy ? "Testing…" : "Test connection"}</button>
     <!--
-      An error stays visible while the user corrects the settings, because it may contain the
-      fingerprint that they need.
+      An error stays visible while the user corrects the settings, because it may contain the host
+      key fingerprint of an SFTP server, which the user has to copy into the form.
     -->
     <p role="status" class={lastTest.error ? "bad" : "good"}>
       {#if !busy}{lastTest.error || (lastTest.request === body ? `${lastTest.location} works.` : "")}{/if}

@@ -13,6 +13,9 @@
   import type { RestorePlan, StartedRestore } from "./restore";
   import { formatLocal } from "./times";
 
+  // source identifies the backups and the restore point, as properties of the request. originalName
+  // is the name of the database that was backed up. This component sets plan, which determines what
+  // the submit button of RestoreDialog does.
   let {
     source,
     originalName,
@@ -23,7 +26,7 @@
   let nameInput = $state(untrack(unusedName));
   let encryption = $state<"same" | "new" | "none">("same");
   let keySaved = $state(false);
-  let replicas = $state<number>();
+  let replicas = $state<number>(); // the number of replicas of the new database
 
   const key = generateKey();
   const name = $derived(nameInput.trim());
@@ -33,6 +36,8 @@
     plan = { submitLabel: "Restore database", ready: name !== "" && !isTaken && !!replicas && (encryption !== "new" || keySaved), start };
   });
 
+  // unusedName suggests a name for the new database: the original name if it is free, or else that
+  // name with the hour and minute of the restore point, such as "Shop-0941".
   function unusedName() {
     if (!findDatabase(originalName)) return originalName;
     const base = `${originalName}-${point.at ? formatLocal(point.at).slice(11, 16).replace(":", "") : "restored"}`;
@@ -51,11 +56,11 @@
     const completion = waitForOperation("", OperationId)
       .finally(() => refreshDatabases().catch(() => {})) // the next poll may succeed
       .then((result) => {
-        const point = formatTime(result.Time) + (result.Transaction ? `, transaction ${formatCount(result.Transaction)}` : "");
+        const pointText = formatTime(result.Time) + (result.Transaction ? `, transaction ${formatCount(result.Transaction)}` : "");
         const tasksOffNotes = result.TasksOff?.length ? [`These tasks are off until you resume them: ${result.TasksOff.join(", ")}.`] : [];
         return {
           text: `${DatabaseName} restored with ${pluralize(result.Documents, "document")}.`,
-          notes: [`It is ${result.SourceDatabase} as of ${point}.`, ...tasksOffNotes, ...(result.Notes ?? [])],
+          notes: [`It is ${result.SourceDatabase} as of ${pointText}.`, ...tasksOffNotes, ...(result.Notes ?? [])],
         };
       });
     completion.then(

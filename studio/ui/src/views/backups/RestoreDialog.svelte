@@ -17,16 +17,18 @@
   import RestoreDocuments from "./RestoreDocuments.svelte";
   import type { RestorePlan, StartedRestore } from "./restore";
 
+  // lane holds the restore points of one database in one target, and choice is the chosen point.
   let { lane, choice, close }: { lane: Lane; choice: ResolvedPoint; close: () => void } = $props();
 
   let scope = $state<"database" | "collection" | "document">("database");
-  let plan = $state.raw<RestorePlan>();
-  let started = $state.raw<StartedRestore>();
-  let outcome = $state.raw<{ text: string; notes: string[] }>();
+  let plan = $state.raw<RestorePlan>(); // what the submit button does; set by the child component
+  let started = $state.raw<StartedRestore>(); // set once the server has accepted the restore
+  let outcome = $state.raw<{ text: string; notes: string[] }>(); // set once the restore succeeds
   let failure = $state("");
   let busy = $state(false);
 
   const source = untrack(() => ({ ...lane.source, ...choice.request }));
+  // Documents can only be restored into a database that is serving requests.
   const hasDatabases = $derived(server.databases?.some(isOpen));
   const operation = $derived(operations.list.find((o) => o.database === "" && o.Id === started?.operationId && isRunning(o)));
 

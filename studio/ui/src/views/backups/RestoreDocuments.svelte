@@ -16,6 +16,9 @@
   import type { BackupSource } from "./points";
   import type { RestorePlan, StartedRestore } from "./restore";
 
+  // source identifies the backups and the restore point, as properties of the request. originalName
+  // is the database to restore into by default. This component sets plan, which determines what the
+  // submit button of RestoreDialog does: load a preview first, and then start the restore.
   let {
     source,
     originalName,
@@ -29,24 +32,28 @@
   interface Preview {
     request: string; // the request that produced this preview, as JSON
     total: number;
+    // backup and current are the versions in the backup and in the database, or null if there is
+    // none. isConflict means that the document is in conflict now, and wasConflict that it was at
+    // the restore point.
     documents: { id: string; backup: StoredDocument | null; current: StoredDocument | null; isConflict: boolean; wasConflict: boolean }[];
   }
 
   const databases = $derived((server.databases ?? []).filter(isOpen).map((d) => d.Name));
 
-  let name = $state("");
+  let name = $state(""); // the document ID or the collection name, depending on `scope`
   let targetDatabase = $state(untrack(() => (isOpen(findDatabase(originalName)) ? findDatabase(originalName)!.Name : databases[0]!)));
   let onlyMissing = $state(false);
   let lastPreview = $state.raw<Preview>();
 
   const request = $derived({ ...(scope === "document" ? { Ids: [name] } : { Collection: name }), Into: targetDatabase });
+  // preview is lastPreview, unless the user has changed the request since.
   const preview = $derived(lastPreview?.request === JSON.stringify(request) ? lastPreview : undefined);
 
-  const isConflict = $derived(scope === "document" && preview?.documents[0]?.wasConflict);
+  const wasConflict = $derived(scope === "document" && preview?.documents[0]?.wasConflict);
 
   $effect(() => {
     plan =
-      preview?.total && !isConflict
+      preview?.total && !wasConflict
         ? {
             submitLabel:
               scope === "document"
@@ -125,7 +132,7 @@
 {#if scope === "collection"}
   <label class="check"><input type="checkbox" bind:checked={onlyMissing} /> Only documents that don't exist now</label>
 {/if}
-{#if isConflict}
+{#if wasConflict}
   <p class="warn" role="status">{name} was in conflict at this point, so it can't be restored. Choose another point.</p>
 {:else if preview?.total === 0}
   <p class="warn" role="status">The backup has no {scope} “{name}” at this point. If it was deleted, choose an earlier point.</p>

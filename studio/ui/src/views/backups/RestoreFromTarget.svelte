@@ -1,5 +1,6 @@
 <!--
-  Restores directly from a backup target, for when no database or schedule refers to it anymore.
+  Restores directly from a backup target, such as a folder or an S3 bucket, whose settings the user
+  enters. This is for targets that no database or schedule refers to anymore.
 -->
 <script lang="ts">
   import Card from "../subscriptions/Card.svelte";
@@ -14,7 +15,7 @@
 
   let kind = $state<TargetKind>("Local");
   let settings = $state<Record<TargetKind, Settings>>({ Local: {}, S3: {}, Azure: {}, Sftp: {} });
-  let key = $state("");
+  let key = $state(""); // the encryption key of the backups, if they have one
   let lastSearch = $state.raw<{ source: BackupSource; listing?: Listing; failure?: string }>();
   let busy = $state(false);
 

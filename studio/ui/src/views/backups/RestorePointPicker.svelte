@@ -1,5 +1,10 @@
 <!--
-  Lets the user choose a restore point on the timeline, or by typing a time or a transaction number.
+  Lets the user choose a restore point on a chart (RestoreTimeline), or by typing a time or a
+  transaction number. Each lane of the chart holds the restore points of one database in one target.
+  All times and durations are in milliseconds.
+
+  In this code, a "timeline" is not the chart, but one history of a database in a target (see the
+  glossary in ARCHITECTURE.md). The same transaction number can occur in several timelines.
 -->
 <script lang="ts">
   import ArchiveRestore from "@lucide/svelte/icons/archive-restore";
@@ -28,7 +33,7 @@
     children,
   }: {
     lanes: Lane[];
-    now?: number; // the timeline extends to this time
+    now?: number; // the server's current time, to which the chart extends; 0 if unknown
     emptyText: string; // the text shown when there are no lanes
     primary?: boolean; // restoring is the primary action of the view
     children?: Snippet; // error messages
@@ -37,22 +42,28 @@
   const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
 
   let laneKey = $state("");
-  let point = $state.raw<Point>({});
+  let point = $state.raw<Point>({}); // what the user asked for; {} means the latest point
   let inputText = $state("");
-  let zoom = $state(Infinity);
-  let visibleEnd = $state(Infinity); // the end of the visible range
+  let zoom = $state(Infinity); // the length of the visible range; one of ZOOMS
+  let visibleEnd = $state(Infinity); // the end of the visible range; Infinity follows latestTime
   // The selection at the time the restore dialog opened.
   let restoring = $state.raw<{ lane: Lane; choice: ResolvedPoint } | null>(null);
 
   const lane = $derived(lanes.find((l) => l.key === laneKey) ?? lanes[0]);
+  // choice is what a restore to `point` would produce, or a string that explains why it is
+  // impossible.
   const choice = $derived(lane ? resolvePoint(lane, point) : "");
+  // cursor is the time that the chart marks, or undefined if the point has no known time.
   const cursor = $derived(point.at ?? (typeof choice === "string" ? undefined : choice.at));
+  // timelines holds the timelines that contain the typed transaction number.
   const timelines = $derived(lane && point.transaction !== undefined ? findTimelines(lane, point.transaction) : []);
 
   const latestTime = $derived(Math.max(now, ...lanes.map(newestPointTime)));
+  // earliestTime is the time of the first backup, but at least ten seconds before latestTime.
   const earliestTime = $derived(Math.min(latestTime - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
   const to = $derived(Math.min(latestTime, Math.max(visibleEnd, earliestTime + zoom)));
-  // leave a margin before the first backup
+  // from and to are the visible range. It can start up to 2% of the whole period before
+  // earliestTime, to leave a margin before the first backup.
   const from = $derived(Math.max(earliestTime - (latestTime - earliestTime) / 50, to - zoom));
 
   function selectPoint(selected: Lane, newPoint: Point, text = formatPoint(newPoint)) {
@@ -60,6 +71,8 @@
     if (cursor !== undefined && (cursor < from || cursor > to)) centerOnCursor();
   }
 
+  // centerOnCursor moves the visible range so that the cursor is in its middle. If the user has
+  // chosen no time and the current time is known, the range follows the current time instead.
   const centerOnCursor = () => (visibleEnd = point.at === undefined && now ? Infinity : (cursor ?? Infinity) + zoom / 2);
 </script>
 

@@ -1,4 +1,8 @@
-<!-- The restore points of each target on a shared time axis. Each lane is a slider. -->
+<!--
+  A chart of restore points on a shared time axis. It has a lane for each database in each target,
+  and each lane is a slider. A lane shows the backups, the spans in which the continuous log can
+  restore any moment, and the gaps in that log. Times are in Unix milliseconds.
+-->
 <script lang="ts">
   import { pointAtBackup, pointAtTime, adjacentBackup, newestPointTime, type Lane, type Point } from "./points";
   import { formatLocal, SECOND, roundStep, axisTicks } from "./times";
@@ -15,8 +19,8 @@
     selected: Lane;
     from: number; // from and to are the visible range
     to: number;
-    cursor: number | undefined;
-    onSelect: (lane: Lane, selected: Point) => void;
+    cursor: number | undefined; // the time to mark in the selected lane
+    onSelect: (lane: Lane, point: Point) => void; // the point {} means the latest restore point
   } = $props();
 
   const SNAP_DISTANCE = 8; // the pointer snaps to a backup within this many pixels
@@ -24,12 +28,14 @@
 
   let width = $state(0);
 
+  // fractionAt returns the position of a time in the visible range, clamped to between 0 and 1.
   const fractionAt = (at: number) => Math.min(1, Math.max(0, (at - from) / (to - from)));
   const leftPercent = (at: number) => `${fractionAt(at) * 100}%`;
   const widthPercent = (range: { from: number; to: number }) => `${(fractionAt(range.to) - fractionAt(range.from)) * 100}%`;
   const visibleRanges = <T extends { from: number; to: number }>(ranges: T[]) => ranges.filter((r) => r.to >= from && r.from <= to);
 
-  // A lane may have thousands of incremental backups, so at most one is drawn per three pixels.
+  // visibleBackups returns the backups to draw. A lane may have thousands of incremental backups,
+  // so at most one of them is drawn per three pixels. Full and damaged backups are always drawn.
   function visibleBackups(lane: Lane) {
     const inRange = lane.backups.filter((backup) => backup.at >= from && backup.at <= to);
     const incrementals = new Map(
@@ -40,11 +46,13 @@
     return [...incrementals.values(), ...inRange.filter((backup) => backup.full || backup.problem)];
   }
 
+  // onPointer selects the backup near the pointer, or else the time under the pointer, rounded to a
+  // second. The last pixel selects the end of the visible range.
   function onPointer(lane: Lane, event: PointerEvent) {
     const box = (event.currentTarget as HTMLElement).getBoundingClientRect();
     const msPerPixel = (to - from) / box.width;
     const at = from + (event.clientX - box.left) * msPerPixel;
-    const [nearest] = visibleBackups(lane).sort((a, backup) => Math.abs(a.at - at) - Math.abs(backup.at - at));
+    const [nearest] = visibleBackups(lane).sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
     if (nearest && Math.abs(nearest.at - at) <= SNAP_DISTANCE * msPerPixel) onSelect(lane, pointAtBackup(nearest));
     else if (at >= to - msPerPixel) onSelect(lane, pointAtTime(lane, to));
     else onSelect(lane, pointAtTime(lane, Math.round(Math.max(from, at) / SECOND) * SECOND));
@@ -53,11 +61,14 @@
   function onKeydown(lane: Lane, event: KeyboardEvent) {
     const at = cursor ?? to;
     const step = event.shiftKey ? SECOND : roundStep((to - from) / 100);
+    // jump returns the next or the previous backup. After the last backup comes the latest restore
+    // point, and before the first there is nothing.
     const jump = (direction: 1 | -1) => {
       const next = adjacentBackup(lane, at, direction);
       return next ? pointAtBackup(next) : direction > 0 ? {} : undefined;
     };
-    // Without a continuous log, there are no restore points between two backups.
+    // move returns the point one step later or earlier. Without a continuous log, there are no
+    // restore points between two backups, so it jumps instead.
     const move = (direction: 1 | -1) =>
       lane.idleUntil || lane.spans.some((s) => s.last > s.first)
         ? pointAtTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)

@@ -19,13 +19,15 @@
   import RadioOption from "./RadioOption.svelte";
   import { TARGET_KINDS, TARGETS } from "./targets";
 
+  // database is empty for a server-wide schedule. original is the schedule before editing; its
+  // TaskId is 0 if it is new. usedNames holds the names that the schedule must not take.
   let { database, original, usedNames }: { database: string; original: Definition; usedNames: string[] } = $props();
 
-  const DEBOUNCE_MS = 250;
+  const DEBOUNCE_MS = 250; // delay after a keystroke before the server is queried
 
   const initial = toDraft(untrack(() => original));
   let draft = $state(structuredClone(initial));
-  let keySaved = $state(false);
+  let keySaved = $state(false); // the user has confirmed that they saved the generated key
   let nextRuns = $state.raw<{ Full: NextRuns; Incremental: NextRuns; TimeZoneError: string | null }>();
   let failure = $state.raw<unknown>(null);
   let busy = $state(false);
@@ -33,10 +35,12 @@
 
   const testPath = $derived(database ? databasePath(database, "admin/backups/test") : "admin/backups/test");
   const isChanged = $derived(JSON.stringify(draft) !== JSON.stringify(initial));
+  // isEncrypted is about the database itself, not its backups.
   const isEncrypted = $derived(findDatabase(database)?.IsEncrypted ?? false);
   const databaseNames = $derived([...new Set([...(server.databases ?? []).map((d) => d.Name), ...initial.excluded])]);
   const validationError = $derived.by(() => {
-    // Saving would overwrite a server-wide schedule with that name.
+    // The name must be unused. For a server-wide schedule, the server would otherwise replace the
+    // existing schedule with that name.
     if (usedNames.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase())) return "Another schedule has this name.";
     if (draft.targets.length === 0) return "Choose a target.";
     if (draft.kind !== "continuous" && !draft.full.trim() && !draft.incremental.trim()) return "Choose when backups run.";
@@ -46,6 +50,8 @@
   guardUnsaved(() => isChanged);
   $effect(() => registerShortcuts({ keys: "mod+s", description: "Save the schedule", run: () => form.requestSubmit() }));
 
+  // Ask the server for the next run times. The route that tests targets also computes them, and
+  // this body has no targets to test.
   $effect(() => {
     const body = {
       FullBackupFrequency: draft.full.trim(),
@@ -64,6 +70,14 @@
     };
   });
 
+  // setEncryption selects the key with which backups are encrypted:
+  //
+  //   - "database": the database's key. An unencrypted database has none, so for it this option is
+  //     labeled "Not encrypted".
+  //   - "none": no key.
+  //   - "stored": the key that the server already holds for this schedule.
+  //   - "new": a key that the browser generates.
+  //   - "own": a key that the user enters.
   function setEncryption(encryption: Encryption) {
     [draft.encryption, draft.key, keySaved] = [encryption, encryption === "new" ? generateKey() : "", false];
   }

@@ -1,4 +1,8 @@
-<!-- A readable summary of a backup schedule, with the buttons that change it. -->
+<!--
+  A readable summary of a backup schedule, with the buttons that change it. If the last error only
+  repeats the error of a target, the summary says just that a target failed, because TargetStatus
+  shows the message.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import { del, databasePath, post } from "../../lib/api";
@@ -14,10 +18,12 @@
   import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
   import { formatLongDuration, formatLocal, parseTime, formatSince } from "./times";
 
+  // The prop now is the current time in Unix milliseconds. onChange is called after the schedule
+  // was enabled, disabled or deleted.
   let { database, schedule, now, onChange }: { database: string; schedule: Schedule; now: number; onChange: () => Promise<void> } =
     $props();
 
-  let deleting = $state(false);
+  let deleting = $state(false); // the dialog that confirms the deletion is open
 
   const definition = $derived(schedule.Definition);
 

@@ -1,4 +1,8 @@
-<!-- Shows which databases have a proven backup, and lists the server-wide backup schedules. -->
+<!--
+  Shows which databases have a proven backup, that is, one that a restore drill has restored and
+  checked. It also lists the server-wide backup schedules, which apply to all databases except those
+  that they exclude.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
 
@@ -18,14 +22,17 @@
   import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
   import BackupStatusLink from "./BackupStatusLink.svelte";
 
+  // The server-wide schedules, reloaded every two seconds.
   const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE_PATH}/tasks`, () => ({ type: "Backup" }), 2000);
 
+  // The schedule to delete, once the user confirms.
   let deleting = $state.raw<Definition | null>(null);
 
   const needsAttention = (d: (typeof databases)[number]) => !!d.Backup.Warning || !d.Backup.LastProven;
   const databases = $derived((server.databases ?? []).filter((d) => !isRestoring(d)));
   const needingAttention = $derived(databases.filter(needsAttention));
 
+  // toggle enables a disabled schedule, and disables an enabled one.
   async function toggle({ Name, Disabled }: Definition) {
     try {
       await post(`${SERVER_WIDE_PATH}/state`, { query: { type: "Backup", name: Name, disable: !Disabled } });

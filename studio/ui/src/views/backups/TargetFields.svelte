@@ -5,8 +5,9 @@
 
   let { kind, settings = $bindable() }: { kind: TargetKind; settings: Settings } = $props();
 
-  // No field is required if a configuration script is set, because the script can supply the
-  // missing settings.
+  // GetBackupConfigurationScript names a program that the server runs to get settings of the
+  // target, such as temporary credentials. If it is set, no field is required, because the program
+  // can supply the missing settings.
   const fields = $derived(TARGETS[kind].fields.map((f) => (settings.GetBackupConfigurationScript ? { ...f, required: false } : f)));
 </script>
 

@@ -1,15 +1,25 @@
-<!-- The state of each target of a schedule, and the result of the last verification. -->
+<!--
+  The state of each target of a backup schedule, and the result of the last verification of its
+  files. A target is a place where backups are stored, such as a folder or an S3 bucket. The table
+  shows the last three gaps of each target: periods for which it has no restore points.
+-->
 <script lang="ts">
   import { formatBytes, pluralize } from "../../lib/format";
   import Card from "../subscriptions/Card.svelte";
   import { lastBackupTime, unprotectedDuration, type Schedule, type Target, type BackupAction } from "./backups";
   import { formatLongDuration, formatLocal, parseTime, formatSince } from "./times";
 
+  // The prop now is the current time in Unix milliseconds.
   let { schedule, now, run }: { schedule: Schedule; now: number; run: (action: BackupAction) => void } = $props();
 
-  const LAG_SECONDS_MAX = 10; // the maximum lag that the continuous log promises
+  // A continuous backup ships the log of transactions to its targets as they commit. A target
+  // counts as behind if a write has waited longer than this to reach it.
+  const LAG_SECONDS_MAX = 10;
   const LISTED_FILES_MAX = 10; // how many damaged files are listed
 
+  // targetState returns the text and the CSS class of a target's tag in the State column. A
+  // verification has one result for the whole schedule, so damaged files are attributed to a target
+  // only if it is the only target.
   function targetState(target: Target): [label: string, tone: string] {
     if (schedule.Disabled) return ["Disabled", ""];
     if (target.Error) return ["Failing", "bad"];

@@ -9,26 +9,27 @@ import type { TargetKind } from "./targets";
 import { formatLocal, parseTime, formatSince } from "./times";
 
 export interface Status {
-  Now: string;
-  LastProven: string | null;
+  Now: string; // the server's current time
+  LastProven: string | null; // when a restore drill last passed
   Warnings: { Kind: string; TaskId?: number; Text: string }[]; // most severe first
   Tasks: Schedule[];
 }
 
+// Schedule is the definition and the status of one backup task.
 export interface Schedule {
   TaskId: number;
   Name: string;
   ServerWide: boolean;
   Disabled: boolean;
   State: Task["State"];
-  Owner: string | null;
-  Why: string;
+  Owner: string | null; // the tag of the node that runs the task
+  Why: string; // why that node is the owner, or why the task has none
   Live: boolean; // false if the owner node did not respond, and this is its last saved state
   Definition: Definition;
   NextFull: string | null;
   NextIncremental: string | null;
-  RetryAt: string | null;
-  DelayUntil: string | null;
+  RetryAt: string | null; // when the task tries again after a failure
+  DelayUntil: string | null; // no scheduled backup starts before this time
   LastFull: string | null;
   LastIncremental: string | null;
   LastError: { At: string; Node: string; Message: string } | null;
@@ -40,6 +41,7 @@ export interface Schedule {
 
 export type BackupAction = "Full" | "Incremental" | "Drill" | "Verify";
 
+// Running describes the backup, drill or verification that is in progress.
 export interface Running {
   Kind: BackupAction;
   OperationId: number;
@@ -48,13 +50,17 @@ export interface Running {
   Progress: { Phase: string; DoneBytes: number; TotalBytes: number } | null;
 }
 
+// Target is the status of one place where a schedule stores its backups.
 export interface Target {
   Target: TargetKind;
   Location: string;
   LastFull: string | null;
   LastIncremental: string | null;
-  RestorableUntil: string | null;
-  UnprotectedSec: number | null; // null without a continuous log
+  RestorableUntil: string | null; // all commits before this time can be restored
+  // The age of the oldest write that has not reached the target. It is null unless the backup is
+  // continuous, that is, unless it ships the log of transactions as they commit.
+  UnprotectedSec: number | null;
+  // The periods without restore points, oldest first. To is null if the gap has not ended.
   Gaps: { From: string; To: string | null; Reason: string }[];
   Error: string | null;
 }
@@ -81,17 +87,23 @@ const parseTimes = (times: (string | null)[]) => times.filter((t) => t !== null)
 export const latestTime = (times: (string | null)[]) => parseTimes(times).sort((a, b) => b - a)[0];
 export const earliestTime = (times: (string | null)[]) => parseTimes(times).sort((a, b) => a - b)[0];
 
+// lastBackupTime returns the time of the newest backup of the given schedules or targets, in Unix
+// milliseconds. It returns undefined if they have no backup.
 export const lastBackupTime = (items: { LastFull: string | null; LastIncremental: string | null }[]) =>
   latestTime(items.flatMap((item) => [item.LastFull, item.LastIncremental]));
 
 // unprotectedDuration returns the age, in milliseconds, of the oldest write that may be missing
-// from a target. It returns undefined before the target's first backup.
+// from a target. It returns undefined before the target's first backup. While the log is being
+// shipped, the owner node reports this age. Otherwise, any write after the target's newest restore
+// point may be missing.
 export function unprotectedDuration(s: Schedule, t: Target, now: number): number | undefined {
   if (!t.LastFull) return undefined;
   const isShipping = t.UnprotectedSec !== null && s.Live && !s.Disabled;
   return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latestTime([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
 }
 
+// WARNINGS has the title for each Kind in Status.Warnings. bad is true for a kind that is shown as
+// an error rather than as a warning.
 const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   NoSchedule: { title: "No backups are scheduled", bad: false },
   NotProven: { title: "No recent backup is proven by a restore drill", bad: false },
@@ -103,6 +115,8 @@ const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   NotRunning: { title: "A schedule is not running", bad: false },
 };
 
+// summarizeBackups returns the most severe problem with the backups of a database or, if there is
+// none, the state to which the database can be restored.
 export function summarizeBackups(database: string, { Now, LastProven, Warnings, Tasks }: Status): HealthSummary {
   const last = lastBackupTime(Tasks);
   const [worst] = Warnings;
@@ -139,8 +153,9 @@ export async function startAction(database: string, schedule: Schedule, action: 
 
 const POLL_MS = 1000;
 
-// waitForBackupOperation polls an operation of a schedule until it ends. The operation runs on the
-// owner node, so it may be missing from this node's list of operations.
+// waitForBackupOperation polls the state of an operation that startAction started, until it ends.
+// It requests the operation by its ID, because the operation runs on the schedule's owner, and so
+// may be missing from the list of operations of the node that serves the Studio.
 export async function waitForBackupOperation(
   database: string,
   id: number,

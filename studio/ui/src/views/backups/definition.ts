@@ -11,18 +11,22 @@ export interface Definition extends Partial<Record<`${TargetKind}Settings`, Sett
   TaskId: number;
   Name: string;
   Disabled?: boolean;
+  // "Backup" is a logical backup, which is an export file. "Snapshot" is a copy of the storage
+  // pages.
   BackupType: "Backup" | "Snapshot";
-  Continuous?: boolean;
-  FullBackupFrequency?: string | null;
+  Continuous?: boolean; // the log of transactions is shipped too; only for snapshots
+  FullBackupFrequency?: string | null; // a cron expression, like IncrementalBackupFrequency
   IncrementalBackupFrequency?: string | null;
   TimeZone?: string | null;
   MaxBytesPerSec?: number;
-  ObjectLockFor?: string | null;
-  SkipDrill?: boolean;
+  ObjectLockFor?: string | null; // how long S3 and Azure protect the files from deletion
+  SkipDrill?: boolean; // no test restore follows a full backup
   RetentionPolicy?: {
     Disabled?: boolean;
     MinimumBackupAgeToKeep?: string | null;
-    PointInTimeFor?: string | null;
+    PointInTimeFor?: string | null; // how long every single transaction stays restorable
+    // The number of chains that are kept regardless of age. A chain is a full backup with its
+    // incremental backups.
     MinimumChains?: number;
   } | null;
   SnapshotSettings?: { ExcludeIndexes?: boolean } | null;
@@ -34,6 +38,9 @@ export const SERVER_WIDE_PATH = "admin/configuration/server-wide";
 
 const MIB = 1 << 20;
 
+// recommendedDefinition returns the initial definition of a new schedule: a continuous backup, with
+// a full backup on Sundays and an incremental backup every day, both at 02:00. It keeps backups for
+// 30 days and the log for 7 days.
 export const recommendedDefinition = (target: TargetKind): Definition => ({
   TaskId: 0,
   Name: "",
@@ -48,14 +55,19 @@ export const recommendedDefinition = (target: TargetKind): Definition => ({
 
 export const enabledTargets = (d: Definition) => TARGET_KINDS.filter((kind) => d[settingsKey(kind)] && !d[settingsKey(kind)]!.Disabled);
 
+// spanToDays converts a time span of the server to days. It returns null for a missing or zero
+// span.
 const spanToDays = (span: string | null | undefined) => (span ? parseTimeSpan(span) / DAY || null : null);
 const daysToSpan = (days: number | null) => (days ? formatTimeSpan(days * DAY) : null);
 
-// "database" means encrypting with the database's key, if it has one.
+// Encryption is the key with which backups are encrypted: "database" is the database's key, if it
+// has one; "stored" is the key that the saved schedule already has; "new" is a key that the Studio
+// generates; and "own" is a key that the user enters. "none" turns encryption off.
 export type Encryption = "database" | "none" | "stored" | "new" | "own";
 
 export type Draft = ReturnType<typeof toDraft>;
 
+// toDraft returns the values of the editor's inputs for a definition.
 export function toDraft(d: Definition) {
   const mode = d.BackupEncryptionSettings?.EncryptionMode;
   return {
@@ -71,7 +83,7 @@ export function toDraft(d: Definition) {
     logDays: spanToDays(d.RetentionPolicy?.PointInTimeFor),
     minFullBackups: d.RetentionPolicy?.MinimumChains || null,
     encryption: (mode === "UseProvidedKey" ? "stored" : mode === "None" ? "none" : "database") as Encryption,
-    key: "",
+    key: "", // used only if encryption is "new" or "own"
     rateLimitMiB: d.MaxBytesPerSec ? d.MaxBytesPerSec / MIB : null,
     lockDays: spanToDays(d.ObjectLockFor),
     runDrills: !d.SkipDrill,
@@ -139,6 +151,8 @@ export function retentionText({ RetentionPolicy: policy, Continuous }: Definitio
   return parts.length ? `Keeps ${parts.join(", ")}` : "Nothing is deleted";
 }
 
+// encryptionText describes the key of the backups. isEncrypted is true if the database itself is
+// encrypted.
 export function encryptionText({ BackupEncryptionSettings: e }: Definition, isEncrypted: boolean): string {
   if (e?.EncryptionMode === "UseProvidedKey") return "With your key";
   return e?.EncryptionMode !== "None" && isEncrypted ? "With the key of the database" : "Not encrypted";

@@ -1,4 +1,9 @@
 // Lists the restore points of a backup target, and resolves the user's choice to a restore request.
+//
+// A restore point is a state of a database that can be restored: a backup, or a transaction in the
+// log that a continuous backup ships. A chain is a full backup with its incremental backups. A
+// timeline is one history of transactions; a restore, a compaction or a new owner of the backup
+// task starts another, so a transaction number can occur in several timelines.
 
 import { post } from "../../lib/api";
 import { formatBytes, formatCount } from "../../lib/format";
@@ -9,16 +14,16 @@ export type BackupSource = Record<string, unknown>;
 
 export interface Backup {
   at: number; // in Unix milliseconds, like all times in this file
-  full: boolean;
-  logical: boolean;
-  chain: string;
+  full: boolean; // false for an incremental backup
+  logical: boolean; // an export file, not a snapshot; it belongs to no timeline
+  chain: string; // the folder of the backup's chain
   file: string;
   timeline: string;
-  transaction: number;
-  task: number;
+  transaction: number; // the number of the last transaction that the backup contains
+  task: number; // the ID of the schedule that made the backup
   bytes: number;
-  proven?: boolean;
-  problem?: string;
+  proven?: boolean; // a restore drill has restored and checked this backup's chain
+  problem?: string; // why the backup cannot be restored, or the name of its damaged file
 }
 
 // LogRange is a period in which every transaction can be restored. In Lane.gaps, it is instead a
@@ -31,23 +36,25 @@ export interface LogRange {
   last: number;
 }
 
-// Lane holds the restore points of one database in one target, oldest first.
+// Lane holds the restore points of one database in one target, oldest first. RestoreTimeline draws
+// each lane as one row.
 export interface Lane {
-  key: string;
-  name: string;
-  note: string;
+  key: string; // unique among the lanes that are shown together
+  name: string; // the label of the row
+  note: string; // the text below the label
   database: string;
   source: BackupSource;
   backups: Backup[];
-  spans: LogRange[];
+  spans: LogRange[]; // the periods that the log covers
   gaps: LogRange[];
   idleUntil?: number; // nothing was written between the newest restore point and this time
 }
 
+// Listing holds the restore points of all databases in one backup location.
 export interface Listing {
   lanes: Lane[];
   problems: string[];
-  needsKey?: boolean;
+  needsKey?: boolean; // some files are encrypted with a key that was not given
 }
 
 export async function listRestorePoints(source: BackupSource): Promise<Listing> {
@@ -81,7 +88,7 @@ export async function listRestorePoints(source: BackupSource): Promise<Listing> 
     return base ? { ...s, from: Math.min(s.to, parseTime(base.Time)) } : s;
   };
   const lanes = Databases.map((d: any): Lane => ({
-    key: d.Id || d.Name, // export files have no ID
+    key: d.Id || d.Name, // export files do not record the database's ID
     name: d.Name,
     note: Location,
     database: d.Name,
@@ -108,13 +115,18 @@ export interface Point {
 
 export const pointAtBackup = (backup: Backup): Point => ({ at: backup.at, backup });
 
-// pointAtTime returns the point for a time, clamped to the range that the lane covers.
+// pointAtTime returns the point for a time, clamped to the range that the lane covers: an earlier
+// time gives the first backup, and a later time gives the latest restore point.
 export const pointAtTime = (lane: Lane, at: number): Point =>
   at >= Math.max(newestPointTime(lane), lane.idleUntil ?? 0) ? {} : at <= lane.backups[0]!.at ? pointAtBackup(lane.backups[0]!) : { at };
 
+// adjacentBackup returns the first backup after the given time if direction is 1, and the last
+// backup before it if direction is -1.
 export const adjacentBackup = (lane: Lane, at: number, direction: 1 | -1) =>
   direction > 0 ? lane.backups.find((b) => b.at > at) : lane.backups.findLast((b) => b.at < at);
 
+// parsePoint parses what the user typed: nothing or "latest", a transaction number such as
+// "#1,234", or a time.
 export function parsePoint(input: string): Point {
   const text = input.trim();
   if (text === "" || text.toLowerCase() === "latest") return {};
@@ -126,7 +138,7 @@ export function parsePoint(input: string): Point {
 export const formatPoint = ({ at }: Point) => (at === undefined ? "" : formatPrecise(at));
 
 // findTimelines returns the ranges of a lane that contain a transaction, one per timeline, newest
-// first.
+// first. A snapshot counts as a range of one transaction.
 export function findTimelines(lane: Lane, transaction: number): LogRange[] {
   const snapshots = lane.backups
     .filter((b) => !b.logical)
@@ -146,8 +158,8 @@ export interface ResolvedPoint {
 
 const describeBackup = (b: Backup) => `the ${b.full ? "full" : "incremental"} backup of ${formatLocal(b.at)}`;
 
-// withDamageWarning appends a warning to text if base, or an earlier backup of its chain, is
-// damaged.
+// withDamageWarning appends a warning to text if base, the backup from which the restore starts, or
+// an earlier backup of its chain is damaged.
 function withDamageWarning(lane: Lane, base: Backup | undefined, text: string): Pick<ResolvedPoint, "text" | "warn"> {
   const damaged = base && lane.backups.find((b) => b.problem && b.chain === base.chain && b.at <= base.at);
   return damaged ? { text: `${text} It may fail: ${describeBackup(damaged)} has a damaged or missing file.`, warn: true } : { text };
@@ -187,7 +199,8 @@ export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, in
     const text = `Restores the latest point, ${formatLocal(newestPointTime(lane))}.`;
     return { request: {}, at: newestPointTime(lane), title: "the latest point", ...withDamageWarning(lane, lane.backups.at(-1), text) };
   }
-  // The start of a range is excluded: it has lost its microseconds, so it is slightly too early.
+  // The start of a range is excluded. parseTime has cut it to whole milliseconds, so s.from may be
+  // slightly before the first time that the range can restore.
   const span = lane.spans.findLast((s) => s.from < at && at <= s.to);
   if (span) {
     const base = lane.backups.findLast((b) => b.timeline === span.timeline && b.at <= at);
@@ -196,12 +209,15 @@ export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, in
       : "Restores the last transaction up to this time.";
     return { request: { PointInTime: toIsoString(at) }, at, title: formatPrecise(at), ...withDamageWarning(lane, base, text) };
   }
+  // The log does not cover the time, so use the last restore point before it: a backup, or the end
+  // of a log range.
   const [previousBackup, previousRange] = [lane.backups.findLast((b) => b.at <= at), lane.spans.findLast((s) => s.to <= at)];
   if (!previousBackup) return `The oldest restore point is ${formatLocal(lane.backups[0]!.at)}.`;
   const earlier =
     previousRange && previousRange.to > previousBackup.at
       ? resolveTransaction(lane, previousRange, previousRange.last, previousRange.to)
       : resolveBackup(lane, previousBackup);
+  // A point that is less than a second earlier counts as the requested one, and needs no warning.
   if (at - earlier.at! < 1000) return earlier;
   if (at > newestPointTime(lane) && at <= (lane.idleUntil ?? 0))
     return { ...earlier, text: `Restores ${formatLocal(earlier.at!)}. Nothing was written after that.` };

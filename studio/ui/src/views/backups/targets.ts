@@ -1,4 +1,5 @@
-// The kinds of backup target, and the form fields of their settings.
+// The kinds of backup target, that is, of places where backups are stored, and the form fields of
+// their settings.
 
 import type { Field } from "../../lib/fields";
 
@@ -6,6 +7,8 @@ export type TargetKind = "Local" | "S3" | "Azure" | "Sftp";
 export type Settings = Record<string, any>;
 
 const FOLDER_FIELD: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
+// SECRET_FIELD names credentials that are kept on the server, so that the definition need not
+// contain them.
 const SECRET_FIELD: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
 
 export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
@@ -60,8 +63,9 @@ export const TARGET_KINDS = Object.keys(TARGETS) as TargetKind[];
 // settingsKey returns the property of a definition that holds the settings for a kind of target.
 export const settingsKey = (kind: TargetKind) => `${kind}Settings` as const;
 
-// normalizeSettings prepares settings for the server. It drops unset values, and trims text because
-// pasted values may have surrounding spaces.
+// normalizeSettings prepares settings for the server. It drops unset values. It also trims the
+// plain text fields, which are the fields without a type, because pasted values may have
+// surrounding spaces.
 export function normalizeSettings(kind: TargetKind, settings: Settings): Settings {
   const result = { ...settings };
   for (const { name, type } of TARGETS[kind].fields) {

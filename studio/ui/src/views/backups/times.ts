@@ -1,4 +1,5 @@
-// Time helpers for the backup views. Times are entered and shown in the browser's time zone.
+// Time helpers for the backup views. Times are entered and shown in the browser's time zone. As
+// numbers, times are Unix milliseconds and durations are milliseconds.
 
 import { formatDuration, pluralize, formatTime } from "../../lib/format";
 
@@ -33,8 +34,8 @@ export function parseTimeInput(text: string): number {
   return parseTime(`${date}T${minute}${second}${zone}`);
 }
 
-// formatLongDuration formats a duration that may last weeks, with a precision of at most one
-// second.
+// formatLongDuration formats a duration that may last weeks. It rounds down to whole seconds, from
+// 10 minutes on to whole minutes, and from two days on to whole days.
 export function formatLongDuration(ms: number): string {
   if (ms < MINUTE) return `${Math.max(0, Math.floor(ms / SECOND))} s`;
   return ms < 2 * DAY ? formatDuration(ms < HOUR / 6 ? ms : ms - (ms % MINUTE)) : pluralize(Math.floor(ms / DAY), "day");
@@ -48,26 +49,33 @@ export function parseTimeSpan(text: string): number {
   return +days * DAY + +hours! * HOUR + +minutes! * MINUTE + +seconds! * SECOND;
 }
 
+// formatTimeSpan is the inverse of parseTimeSpan. It rounds to whole seconds.
 export function formatTimeSpan(ms: number): string {
   const seconds = Math.round(ms / SECOND) * SECOND;
   return `${seconds >= DAY ? Math.floor(seconds / DAY) + "." : ""}${toIsoString(seconds % DAY).slice(11, 19)}`;
 }
 
+// SUB_DAY_STEPS and DAY_STEPS are the "round" durations, which may separate the ticks of a time
+// axis.
 const SUB_DAY_STEPS = [1, 5, 15, 30, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600].map((s) => s * SECOND);
 const DAY_STEPS = [1, 2, 7, 14, 30, 90, 365].map((days) => days * DAY);
 const dayFormat = new Intl.DateTimeFormat("en-US", { month: "short", day: "numeric" });
 
-// roundStep returns the shortest round duration that is at least ms.
+// roundStep returns the shortest round duration that is at least ms. Beyond a year, it rounds up to
+// whole days.
 export const roundStep = (ms: number) => [...SUB_DAY_STEPS, ...DAY_STEPS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
 
-// axisTicks returns at most count round times between from and to, with their labels.
+// axisTicks returns the ticks of a time axis that runs between the times `from` and `to`. The ticks
+// are at round local times, and divide the axis into at most count steps. A label is the time of
+// day, or the date if the tick is at midnight or the steps are whole days.
 export function axisTicks(from: number, to: number, count: number): { at: number; label: string }[] {
   const step = roundStep((to - from) / count);
   const offset = new Date(to).getTimezoneOffset() * MINUTE;
   const result = [];
   for (let at = Math.ceil((from - offset) / step) * step + offset; at <= to; at += step) {
     const clock = formatLocal(at).slice(11, step < MINUTE ? 19 : 16);
-    // Format noon of that day, because daylight saving time may shift a tick by an hour.
+    // The date is taken from 12 hours after the tick, because daylight saving time may shift a
+    // midnight tick by an hour, into the previous day.
     result.push({ at, label: step >= DAY || clock === "00:00" ? dayFormat.format(at + 12 * HOUR) : clock });
   }
   return result;

@@ -20,14 +20,17 @@
   ];
 
   const prefix = $derived(currentRoute.query.prefix ?? "");
-  const selected = $derived(currentRoute.query.key ?? null);
+  const selected = $derived(currentRoute.query.key ?? null); // the key that is open in ValueDialog
   let creating = $state(false);
-  let knownRows = 0; // the number of rows seen so far; the server reports no total
+  // The server reports no total, so knownRows stands in for it: the number of rows seen so far,
+  // plus one if the last page was full, so that scrolling to the end loads the next page.
+  let knownRows = 0;
 
   const pages = new PagedRows<CompareExchangeValue>(async (start, pageSize, signal) => {
     const response = await send("GET", databasePath(db, "cmpxchg"), { query: { startsWith: prefix, start, pageSize }, signal });
     const rows = rawElements(rawProperties(await response.text()).get("Results")!).map((text) => {
       const item = rawProperties(text);
+      // The server wraps the user's value as {"Object": value, "@metadata": metadata}.
       const wrapper = rawProperties(item.get("Value") ?? "{}");
       return {
         key: displayValue(item.get("Key")),

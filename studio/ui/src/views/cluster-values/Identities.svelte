@@ -1,4 +1,8 @@
-<!-- Lists the identities: cluster-wide counters that complete document IDs such as "users|". -->
+<!--
+  Lists the identities, and lets the user set their values. An identity is a cluster-wide counter
+  for an ID prefix: a document that is saved with the ID "users|" gets its next number, as in
+  "users/7".
+-->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { isAborted, databasePath, post, send } from "../../lib/api";
@@ -7,8 +11,10 @@
   import { may } from "../../lib/session.svelte";
 
   const db = currentRoute.database;
+  // Pairs of a prefix and its latest value. The values stay strings, because they are 64-bit
+  // integers.
   let identities = $state.raw<[string, string][] | null>(null);
-  let name = $state("");
+  let name = $state(""); // the prefix in the form
   let value = $state("");
   let failure = $state<unknown>(null);
 
@@ -28,6 +34,8 @@
     return () => controller.abort();
   });
 
+  // submit sets the latest value of an identity. The force parameter allows a value that is lower
+  // than the current one.
   async function submit() {
     failure = null;
     try {

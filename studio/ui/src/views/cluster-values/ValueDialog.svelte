@@ -11,14 +11,17 @@
   import { may } from "../../lib/session.svelte";
   import { isAtomicGuard } from "./compare-exchange";
 
+  // key is the key of the value to edit, or empty to create a value.
   let { key, close }: { key: string; close: () => void } = $props();
 
   const db = currentRoute.database;
   // svelte-ignore state_referenced_locally (the key does not change while the dialog is open)
-  let name = $state(key);
+  let name = $state(key); // the key to write; the user can edit it only for a new value
   let text = $state("");
-  let index = $state("0"); // 0 means that the value does not exist
-  let metadata: string | undefined;
+  // The Raft index of the value's last write, or 0 if the value does not exist. The server accepts
+  // a write only if this index is still current.
+  let index = $state("0");
+  let metadata: string | undefined; // raw JSON, which is written back unchanged
   let loaded = $state(false);
   let busy = $state(false);
   let failure = $state("");
@@ -29,6 +32,7 @@
         ? rawElements(rawProperties(await (await send("GET", databasePath(db, "cmpxchg"), { query: { key } })).text()).get("Results")!)
         : [];
       const item = rawProperties(json ?? "{}");
+      // The server wraps the user's value as {"Object": value, "@metadata": metadata}.
       const wrapper = rawProperties(item.get("Value") ?? "{}");
       text = formatJson(wrapper.get("Object") ?? (key ? "null" : ""));
       index = item.get("Index") ?? "0";
@@ -40,12 +44,13 @@
   }
   void load();
 
+  // write saves the value if method is "PUT", and deletes it if method is "DELETE".
   async function write(method: string) {
     if (busy || !name.trim() || !may("write")) return;
     busy = true;
     failure = "";
     try {
-      if (method === "PUT") JSON.parse(text);
+      if (method === "PUT") JSON.parse(text); // throws if the text is not valid JSON
       const body = method === "PUT" ? `{"Object":${text}${metadata ? `,"@metadata":${metadata}` : ""}}` : undefined;
       const response = rawProperties(
         await (await send(method, databasePath(db, "cmpxchg"), { query: { key: name.trim(), index }, body })).text(),

@@ -1,10 +1,13 @@
-// A compare-exchange value. Its JSON parts are kept as raw text.
+// CompareExchangeValue is a key-value item that is consistent across the cluster. value and
+// metadata are raw JSON text.
 export interface CompareExchangeValue {
   key: string;
-  index: string;
+  index: string; // the Raft index of the last write, which serves as the version
   value: string;
   metadata?: string;
 }
 
-// An atomic guard protects a document that is written by cluster-wide transactions.
+// isAtomicGuard reports whether key belongs to an atomic guard: the compare-exchange value that the
+// server keeps for each document that cluster-wide transactions write, to detect concurrent
+// transactions on that document.
 export const isAtomicGuard = (key: string) => key.toLowerCase().startsWith("rvn-atomic/");

@@ -1,5 +1,7 @@
 <!--
-  The cluster view: the nodes, the connections between them, and the replicas of each database.
+  The cluster view: the nodes, the connections between them, and the replicas of each database. Each
+  replica is shown with its lag behind the other replicas. For a replica that is still catching up,
+  only the lag behind its mentor counts. The mentor is the member that brings it up to date.
 -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
@@ -34,8 +36,8 @@
   const cluster = watchCluster();
   const taskList = new Polled<TaskList>("admin/cluster/tasks", undefined, 1000);
 
-  let adding = $state(false);
-  let upgrading = $state(false);
+  let adding = $state(false); // the dialog that adds a node is open
+  let upgrading = $state(false); // the dialog that confirms finishing the upgrade is open
 
   const status = $derived(cluster.value);
   const nodes = $derived(status?.Nodes ?? []);
@@ -54,7 +56,9 @@
     notifySuccess("Upgrade finished.");
   }
 
-  // The link must open the database on a node that holds a replica of it.
+  // replicasLink returns the URL of a database's Replicas view, which must be opened on a node that
+  // holds a replica. If this node holds none, the URL points to the Studio of a member that
+  // responds.
   function replicasLink(database: Database) {
     const hostNode = replicaNodes(database).includes(status!.NodeTag)
       ? undefined

@@ -1,6 +1,7 @@
 <!--
   A diagram of the nodes, their connections, the leader and the owners of tasks. A change of leader
-  or owner is animated. The tables give the same information as text.
+  or owner is animated. The tables give the same information as text. Each node is drawn as a card,
+  and each task as a chip: a small circle on the lower edge of its owner's card.
 -->
 <script lang="ts">
   import Crown from "@lucide/svelte/icons/crown";
@@ -27,12 +28,15 @@
   const cardWidth = $derived(narrow ? 52 : 172);
   const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
 
-  // Two nodes are placed side by side, and more nodes around the center.
+  // positions has the center of each node's card, by node tag. Two nodes are placed side by side,
+  // and more nodes on an ellipse around the center.
   const positions = $derived.by(() => {
     const n = nodes.length;
     // The angle of the first node, in half turns: left, upper left or top.
     const startAngle = n === 2 ? 1 : n === 4 ? 1.25 : 1.5;
     const angles = nodes.map((_, i) => Math.PI * (startAngle + (2 * i) / n));
+    // scaleToRange stretches values so that the lowest becomes `from` and the highest becomes `to`.
+    // If all values are about equal, they go to the middle of the range.
     const scaleToRange = (values: number[], from: number, to: number) => {
       const [low, high] = [Math.min(...values), Math.max(...values)];
       return values.map((v) => from + (to - from) * (high - low < 0.01 ? 0.5 : (v - low) / (high - low)));
@@ -48,6 +52,8 @@
   // offset pixels to the right of the line between their centers.
   function linkPath(a: Point, b: Point, offset = 0) {
     const [dx, dy] = [b.x - a.x, b.y - a.y];
+    // The fraction of the line that is cut off at each end: the part under a card, plus a small
+    // gap.
     const inset = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
     const step = offset / (Math.hypot(dx, dy) || 1);
     const [from, to] = [inset, 1 - inset]
@@ -56,8 +62,11 @@
     return `M${from}L${to}`;
   }
 
-  // describeLink returns the state of the connection between two nodes. Where the direction
-  // matters, from and to give it.
+  // describeLink returns how to draw the line between two nodes, and its label. kind is "up",
+  // "down" (a node does not respond or is away), "cut" (neither node can connect to the other),
+  // "one-way" (one node cannot connect to the other), or "feeding" (one node is the mentor that
+  // brings a replica on the other up to date). For the last two kinds, the result's `from` is the
+  // node that cannot connect or the mentor, and `to` is the other node.
   function describeLink(a: Node, b: Node): { kind: string; from: string; to: string; text: string } {
     const line = (kind: string, text = "", from = a.Tag, to = b.Tag) => ({ kind, text, from, to });
     if (!a.Responds || !b.Responds) return line("down");
@@ -65,7 +74,8 @@
     const [from, to] = isUnreachable(b, a) ? [b, a] : [a, b];
     if (isUnreachable(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
     const isAway = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
-    // The leader marks a node as away some seconds before the node shows as unresponsive.
+    // The leader marks a node as away some seconds before the node shows as unresponsive. The lines
+    // of such a node are drawn as down at once, unless replication to it is still connected.
     if (isAway(a) || isAway(b)) return line("down");
     const connectsBoth = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
     const catchingUp = status.Databases.flatMap((d) =>
@@ -90,7 +100,8 @@
   const lines = $derived(
     nodes.flatMap((a, i) =>
       nodes.slice(i + 1).map((b, j) => {
-        // a label in the middle would overlap another one
+        // A line between nodes that are not neighbors on the ellipse crosses other lines. Its label
+        // is placed off the middle, where it would overlap their labels.
         const crosses = j > 0 && j < nodes.length - 2;
         return {
           key: `${a.Tag}-${b.Tag}`,
@@ -102,6 +113,7 @@
   );
 
   const tasksByOwner = $derived(new Map(nodes.map((n) => [n.Tag, tasks.filter((t) => t.Owner === n.Tag)])));
+  // The number of chips that fit on a card. Further tasks are not drawn.
   const chipsMax = $derived(Math.floor((cardWidth - 10) / CHIP_SIZE));
   const chips = $derived(
     tasks.flatMap((task) => {
@@ -111,11 +123,14 @@
     }),
   );
 
+  // leader is the position of the leader's card. leaderBadge is the position of the badge with the
+  // crown: on top of that card, or in the center of the diagram if there is no leader.
   const leader = $derived(positions.get(status.Leader ?? ""));
   const leaderBadge = $derived(
     leader ? { x: leader.x, y: leader.y - CARD_HEIGHT / 2 - 3 } : { x: width / 2, y: height / 2 + (nodes.length === 3 ? 20 : 0) },
   );
 
+  // nodeDetail returns the second line of text on a node's card.
   function nodeDetail(n: Node) {
     if (!n.Responds) return n.LastHeard ? `since ${formatTime(n.LastHeard).slice(11)}` : "";
     const taskCount = tasksByOwner.get(n.Tag)?.length;

@@ -1,4 +1,7 @@
-<!-- Shows the progress of draining a node. -->
+<!--
+  Shows the progress of draining a node. A draining node gives up the leadership, its tasks and its
+  clients, so that it can be stopped safely.
+-->
 <script lang="ts">
   import { del, errorMessage } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
@@ -9,6 +12,8 @@
 
   let { tag }: { tag: string } = $props();
 
+  // Waiting lists the reasons why the node is not yet safe to stop. Warnings lists the consequences
+  // of stopping it even when that is safe.
   const drain = new Polled<{ SafeToStop: boolean; Waiting: string[]; Warnings: string[] }>(
     "admin/cluster/drain",
     () => ({ nodeTag: tag }),

@@ -13,6 +13,8 @@
   const KINDS = ["Node", "Election", "Membership", "Refusal", "Observer", "Replica", "Task", "Settings", "Version"];
   const PAGE_SIZE = 100;
 
+  // The number of events to request. The view has no pages: each click on "Show older events"
+  // raises this number by PAGE_SIZE.
   let pageSize = $state(PAGE_SIZE);
 
   const filter = $derived({
@@ -20,6 +22,8 @@
     severity: currentRoute.query.severity ?? "",
     text: currentRoute.query.text ?? "",
   });
+  // Error is set if the node cannot write its event log to disk. More is true if there are older
+  // events than those in Results.
   const log = new Polled<{ NodeTag: string; Error: string | null; More: boolean; Results: Event[] }>(
     "admin/cluster/events",
     () => ({ ...filter, pageSize }),

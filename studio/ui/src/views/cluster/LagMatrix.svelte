@@ -1,4 +1,8 @@
-<!-- A matrix of the replication lag between each pair of replicas, with the reasons. -->
+<!--
+  A matrix of the replication lag between each pair of replicas, with the reasons. A replica that is
+  still catching up gets its data from one member, its mentor. The connections from the other
+  replicas to it therefore show the mentor's name instead of a lag.
+-->
 <script lang="ts">
   import { formatBytes, formatCount, formatDuration } from "../../lib/format";
   import { replicaNodes, laggingLinks, type Database, type Node } from "./cluster";
@@ -6,11 +10,13 @@
 
   let { database, nodes }: { database: Database; nodes: Node[] } = $props();
 
-  const SLOW_MS = 5000;
+  const SLOW_MS = 5000; // a lag of at least this much is highlighted
 
   const tags = $derived(replicaNodes(database).sort());
   const responds = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds;
   const findMentor = (tag: string) => database.CatchingUp.find((c) => c.Node === tag)?.Mentor;
+  // The lagging links whose reasons are listed below the matrix. Their source must respond and, if
+  // their destination has a mentor, must be that mentor.
   const linksWithReason = $derived(
     laggingLinks(database.Links, nodes).filter(
       (link) => link.Reason && responds(link.From) && (findMentor(link.To) ?? link.From) === link.From,

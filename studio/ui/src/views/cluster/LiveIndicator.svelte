@@ -1,6 +1,7 @@
 <!--
-  Shows whether the view is up to date. A hung node returns no error, so the age of the last
-  response decides.
+  Shows whether the data of a polled view is up to date. The data is outdated if the last request
+  failed, or if no response has arrived for STALE_MS: a request to a hung node never fails, so
+  errors alone would not reveal it.
 -->
 <script lang="ts">
   import { errorMessage } from "../../lib/api";
@@ -14,7 +15,7 @@
   let stale = $state(false);
 
   $effect(() => {
-    void polled.receivedAt;
+    void polled.receivedAt; // restart the timer with each response
     stale = false;
     const timer = setTimeout(() => (stale = true), STALE_MS);
     return () => clearTimeout(timer);

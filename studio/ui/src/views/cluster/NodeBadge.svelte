@@ -1,4 +1,7 @@
-<!-- A node's tag in a square, colored by the node's state. -->
+<!--
+  A node's tag, its short name such as "A", in a square. If nodes contains the node, the square is
+  colored by the node's state.
+-->
 <script lang="ts">
   import { getNodeState, type Node } from "./cluster";
 

@@ -11,26 +11,31 @@
   import NodeBadge from "./NodeBadge.svelte";
   import type { Task } from "../tasks/tasks";
 
+  // An Action is a change of the cluster's membership. "promote" turns a watcher, which does not
+  // vote, into a voting member, and "demote" does the reverse.
   type Action = "promote" | "demote" | "remove";
 
   const VERBS = { promote: "Promote", demote: "Demote", remove: "Remove" };
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 
-  let removing = $state.raw<Node | null>(null);
+  let removing = $state.raw<Node | null>(null); // the node to remove, once the user confirms
   // A membership change that the server rejected because the cluster would lose its majority.
   let unsafeChange = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
-  let draining = $state("");
+  let draining = $state(""); // the tag of the node whose drain dialog is open
   let moveReplicas = $state(false);
 
   const nodes = $derived(status.Nodes);
   const hasMixedVersions = $derived(new Set(nodes.map((n) => n.Version).filter(Boolean)).size > 1);
+  // The names of the databases whose only replica is on the node that is about to be removed.
   const unreplicatedDatabases = $derived(
     removing ? status.Databases.filter((d) => replicaNodes(d).join() === removing!.Tag).map((d) => d.Name) : [],
   );
 
   const nodeHost = (n: Node) => n.Url.replace(/^https?:\/\//, "");
 
+  // sendChange sends a membership change. With force, the server makes the change even if the
+  // cluster would lose its majority.
   async function sendChange(action: Action, tag: string, force?: true) {
     const query = { nodeTag: tag, force };
     if (action !== "remove") return void (await post(`admin/cluster/${action}`, { query }));
@@ -47,7 +52,8 @@
       await sendChange(action, tag);
     } catch (e) {
       if (!(e instanceof ApiError) || e.type !== "UnsafeMembershipChangeException") throw e;
-      // drop the hint about overriding, because the dialog's button does that
+      // The server's message ends with a hint on how to override the check. Drop the hint, because
+      // the dialog has a button for that.
       unsafeChange = { action, tag, reason: e.message.replace(/, or override this check .*/, "") };
     }
   }

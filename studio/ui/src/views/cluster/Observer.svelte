@@ -1,6 +1,6 @@
 <!--
-  Lists the decisions of the cluster observer, which promotes and replaces replicas, with their
-  reasons.
+  Lists the decisions of the cluster observer, each with its reason. The observer runs on the
+  leader, watches the nodes, and promotes and replaces replicas.
 -->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
@@ -20,6 +20,10 @@
     ObserverLog: { Date: string; Action: string; Database: string | null; Node: string | null; Reason: string; Message: string }[];
   }
 
+  // ACTIONS has the label and the color for each Action in the observer's log. Away and Back mean
+  // that the leader lost or regained contact with a node. Rotate moves the member that clients
+  // prefer to the end of the list. Rehab takes a failed or lagging replica out of the members until
+  // it has caught up.
   const ACTIONS: Record<string, [string, Tone]> = {
     Away: ["Away", "bad"],
     Back: ["Back", "good"],

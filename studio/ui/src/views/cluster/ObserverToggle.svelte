@@ -1,4 +1,7 @@
-<!-- The button that suspends or resumes the cluster observer. -->
+<!--
+  The button that suspends or resumes the cluster observer, which promotes and replaces replicas
+  automatically.
+-->
 <script lang="ts">
   import { post } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";

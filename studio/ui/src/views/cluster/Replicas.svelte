@@ -1,4 +1,7 @@
-<!-- The replicas of one database: which ones are reliable, and why a replica lags. -->
+<!--
+  The replicas of one database: which ones are up-to-date members of its group, and why the others
+  lag. Administrators can add, remove and reorder replicas here.
+-->
 <script lang="ts">
   import ChevronUp from "@lucide/svelte/icons/chevron-up";
   import Plus from "@lucide/svelte/icons/plus";
@@ -21,13 +24,17 @@
   const name = currentRoute.database;
   const cluster = watchCluster();
 
+  // The input of the "Add replica" dialog, or null while the dialog is closed.
   let adding = $state<{ node: string; mentor: string } | null>(null);
-  let removing = $state("");
-  let pendingDistribution = $state<boolean | null>(null); // the state of the checkbox until the server responds
+  let removing = $state(""); // the tag of the node whose replica is removed, once the user confirms
+  // The value that the user chose for the "Dynamic distribution" checkbox, until the server
+  // responds. It is null if no request is pending.
+  let pendingDistribution = $state<boolean | null>(null);
 
   const status = $derived(cluster.value);
   const nodes = $derived(status?.Nodes ?? []);
   const database = $derived(status?.Databases.find((d) => d.Name.toLowerCase() === name.toLowerCase()));
+  // The nodes that can get a new replica: they have none, and are not still deleting one.
   const availableNodes = $derived(
     database ? nodes.filter((n) => !replicaNodes(database).includes(n.Tag) && !database.Leaving.includes(n.Tag)) : [],
   );
@@ -45,6 +52,7 @@
     notifySuccess(`Replica on node ${removing} removed.`);
   }
 
+  // moveUp swaps member i with the member before it. Clients try the members in this order.
   async function moveUp(i: number) {
     const order = [...database!.Members];
     order.splice(i - 1, 0, ...order.splice(i, 1));
@@ -97,7 +105,7 @@
             {#each replicaNodes(database) as tag, i (tag)}
               {@const node = nodes.find((n) => n.Tag === tag)}
               {@const nodeState = node && getNodeState(node)}
-              {@const catchingUp = database.CatchingUp.find((catchingUp) => catchingUp.Node === tag)}
+              {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
               {@const [documentCount, mentorDocumentCount] = [countDocuments(tag), countDocuments(catchingUp?.Mentor ?? null)]}
               <tr>
                 <td class="whole"><NodeBadge {tag} {nodes} />{node?.Url}</td>

@@ -6,8 +6,8 @@ import { LIVE_POLL_MS, Polled } from "../../lib/polled.svelte";
 export interface Status {
   NodeTag: string; // the node that responded
   Leader: string | null;
-  Term: number;
-  ObserverSuspended: boolean;
+  Term: number; // the Raft term
+  ObserverSuspended: boolean; // replicas are not promoted or replaced automatically
   Upgrade?: { State: "Done" | "Ready" | "Waiting"; Text: string };
   Nodes: Node[];
   Databases: Database[];
@@ -26,52 +26,60 @@ export interface Event {
 export interface Node {
   Tag: string;
   Url: string;
+  // The leader and the members vote. A promotable node becomes a member once it has caught up. A
+  // watcher never votes.
   Role: "Leader" | "Member" | "Promotable" | "Watcher";
-  Responds: boolean;
-  AwaySince: string | null;
-  Draining: boolean;
-  LastHeard: string | null;
-  Error: string | null;
+  Responds: boolean; // a recent report of this node has arrived
+  AwaySince: string | null; // when the leader declared the node out of contact
+  Draining: boolean; // the node is giving up its work, so that it can be stopped
+  LastHeard: string | null; // when the node's last report arrived
+  Error: string | null; // why a node that does not respond cannot be reached, if that is known
   Version: string;
   Unreached: string[]; // the nodes that this node cannot connect to
   Problems: { Kind: string; Database?: string; Text: string }[];
+  // Cpu is the fraction of the machine's CPU capacity that the server uses. Memory is in bytes.
   Load: { Cpu: number | null; Memory: number; RequestsPerSecond: number; PendingWrites: number };
 }
 
+// Link is the replication of one database from the node From to the node To.
 export interface Link {
   From: string;
   To: string;
   Connected: boolean;
-  Pending: number;
+  Pending: number; // the number of changes that To has not received
   PendingBytes: number;
-  LagInMs: number;
+  LagInMs: number; // how long To has lacked the oldest pending change
   Reason: string | null;
 }
 
+// CatchingUp describes a replica that is not a member of its database group, because it lacks data.
+// Its Role is Promotable if it is new, and Rehab if it has failed or fallen behind.
 export interface CatchingUp {
   Node: string;
   Role: "Promotable" | "Rehab";
-  Mentor: string | null;
-  Replaces: string | null;
-  Status: string;
+  Mentor: string | null; // the member that brings the replica up to date
+  Replaces: string | null; // the node whose lost replica this one is to replace
+  Status: string; // what the replica is waiting for; see STATUS_TEXTS in replicas.ts
   Reason: string | null;
 }
 
+// Database describes a database group: the nodes that hold replicas of a database, by their tags.
 export interface Database {
   Name: string;
   Disabled: boolean;
-  Members: string[];
+  Members: string[]; // the up-to-date replicas, in the order in which clients try them
   Promotables: string[];
   Rehabs: string[];
-  Leaving: string[];
+  Leaving: string[]; // the replicas that are being deleted
   ReplicationFactor: number;
-  DynamicNodesDistribution: boolean;
-  SurvivesNodeLoss: boolean;
-  CatchingUp: CatchingUp[];
+  DynamicNodesDistribution: boolean; // lost replicas are replaced automatically
+  SurvivesNodeLoss: boolean; // there is more than one member
+  CatchingUp: CatchingUp[]; // the details of Promotables and Rehabs
   Replicas: { Node: string; Documents: number }[];
   Links: Link[];
 }
 
+// TABS has the titles of the cluster's tabs, by view name.
 export const TABS = { cluster: "Nodes", observer: "Observer", events: "Events" };
 
 export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
@@ -101,7 +109,9 @@ const PROBLEM_LABELS: Record<string, string> = {
 };
 
 // getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"
-// until the leader declares it away, that is, out of contact.
+// until the leader declares it "away", that is, out of contact. A "sick" node reports a problem
+// such as a full disk. "differs" means that its only problem is a setting that differs between
+// nodes.
 export function getNodeState(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
   if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
   if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
@@ -122,12 +132,15 @@ export function laggingLinks(links: Link[], nodes: Node[]): Link[] {
   return links.filter((l) => l.Pending > 0 || (!l.Connected && isUp(l.From) && isUp(l.To)));
 }
 
-// lagText describes how far a replica is behind another.
+// lagText describes how far the destination of a link is behind its source. l must be a result of
+// laggingLinks, so a link without pending changes is one that is disconnected.
 export function lagText(l: Link): string {
   if (l.Pending === 0) return "no connection";
   return `${formatCount(l.Pending)} pending, ${formatBytes(l.PendingBytes)}${l.LagInMs ? `, ${formatDuration(l.LagInMs)} behind` : ""}`;
 }
 
+// HealthSummary holds the props of a StatusSummary. It is shown as a success if good is set, as an
+// error if bad is set, and as a warning otherwise.
 export interface HealthSummary {
   good: boolean;
   bad?: boolean;
@@ -157,6 +170,7 @@ export function summarizeCluster(status: Status): HealthSummary {
     return warn("Some nodes can't reach each other", `${joinWithAnd(brokenLinks.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
   if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
+  // No node is sick at this point, so the remaining problems are all settings that differ.
   const settingProblems = nodes.flatMap((n) => n.Problems);
   if (settingProblems.length)
     return warn(

@@ -3,6 +3,7 @@
 import { pluralize } from "../../lib/format";
 import { joinWithAnd, toSentence, type CatchingUp, type Database, type Status, type HealthSummary } from "./cluster";
 
+// STATUS_TEXTS has a sentence for each value of CatchingUp.Status.
 const STATUS_TEXTS: Record<string, string> = {
   NotResponding: "The node does not respond.",
   Faulted: "The database has failed there.",
@@ -11,12 +12,15 @@ const STATUS_TEXTS: Record<string, string> = {
   WaitingForResponse: "It hasn't reported yet.",
 };
 
-// catchUpReason explains why a replica is not a member, and what it is waiting for.
+// catchUpReason explains why a replica is not a member of its database group, and what it is
+// waiting for. The text for NotResponding is omitted if the server has given a reason of its own.
 export function catchUpReason(c: CatchingUp): string {
   const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? toSentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
   return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (STATUS_TEXTS[c.Status] ?? "")}`.trim();
 }
 
+// summarizeReplicas returns how many replicas of a database can serve clients, and what will happen
+// to the others. Only the members of its group serve clients.
 export function summarizeReplicas(database: Database, { Nodes, Leader, ObserverSuspended }: Status): HealthSummary {
   const responding = database.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
   if (database.Disabled)

@@ -12,6 +12,7 @@
   import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
+  // Stored is the compression configuration in the server's format.
   interface Stored {
     Collections?: string[] | null;
     CompressAllCollections?: boolean;
@@ -31,18 +32,19 @@
       ...stored,
       Collections: [...(stored?.Collections ?? [])].sort(),
       CompressAllCollections: stored?.CompressAllCollections ?? false,
-      // the server's default
+      // If nothing is configured, the server compresses revisions.
       CompressRevisions: stored === null || (stored.CompressRevisions ?? false),
     }),
     toStored: (draft) => draft,
   });
   const sizes = new Polled<{ Collections: Record<string, Sizes> }>(databasePath(currentRoute.database, "collections/stats/detailed"));
+  // The collections that the user has added by name, and that may have no documents yet.
   let addedCollections = $state<string[]>([]);
 
   const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 
   // Collections that have documents come first, then collections that are only named in the
-  // configuration.
+  // configuration. The system collection @hilo, which tracks the ID ranges of clients, is skipped.
   const rows = $derived.by(() => {
     const list: { name: string; sizes?: Sizes }[] = Object.values(sizes.value?.Collections ?? {})
       .filter((s) => s.Name !== "@hilo")

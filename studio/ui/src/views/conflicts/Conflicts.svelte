@@ -12,21 +12,25 @@
   import ResolutionPolicy from "./ResolutionPolicy.svelte";
   import ResolveConflict from "./ResolveConflict.svelte";
 
-  const PAGE_SIZE = 100; // counts versions, not documents
+  // The server lists each conflicting version of a document separately. PAGE_SIZE, total and limit
+  // therefore count versions, not documents.
+  const PAGE_SIZE = 100;
 
   let ids = $state.raw<string[] | null>(null);
   let loadedVersions = $state(0); // the number of versions in the last response
   let total = $state(0);
   let limit = $state(PAGE_SIZE);
-  let resolver = $state<ResolveConflict>();
-  let configuring = $state(false);
+  let resolver = $state<ResolveConflict>(); // the component that shows the open conflict
+  let configuring = $state(false); // the ResolutionPolicy dialog is open
+  // The last failure of the server's job that resolves conflicts with scripts.
   let scriptFailure = $state.raw<{ Start: string; Error: string } | null>(null);
   let failure = $state<unknown>(null);
 
   const conflictCount = $derived(currentDatabase.stats?.CountOfDocumentsConflicts);
   const selectedId = $derived(currentRoute.query.id ?? "");
 
-  // The URL names the open conflict, so that the user's draft survives changes to the list.
+  // Open the first conflict by putting its ID into the URL. It then stays open, with the user's
+  // draft, even if another conflict becomes the first in the list.
   $effect(() => {
     if (!selectedId && ids?.[0]) setQuery({ id: ids[0] });
   });
@@ -50,7 +54,8 @@
       const wasListed = ids?.includes(selectedId);
       ids = [...new Set<string>(response.Results.map((v: { Id: string }) => v.Id))];
       [loadedVersions, total, failure] = [response.Results.length, response.TotalResults, null];
-      // A script or another user has resolved the open conflict.
+      // If the open conflict has left the list, a script or another user has resolved it. Open the
+      // first conflict instead, unless the user is still working on the resolved one.
       if (wasListed && !ids.includes(selectedId) && !resolver?.isInUse()) setQuery({ id: ids[0] });
       const { Jobs } = await get(databasePath(currentRoute.database, "debug/jobs"), { signal });
       scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;

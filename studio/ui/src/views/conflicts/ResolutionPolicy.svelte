@@ -12,6 +12,9 @@
 
   let { close }: { close: () => void } = $props();
 
+  // EXAMPLE is the initial text of a new script. The server defines its variables: docs holds the
+  // versions that are not deletions, hasTombstone is true if one version is a deletion, and
+  // returning resolveToTombstone deletes the document.
   const EXAMPLE = "if (hasTombstone) return resolveToTombstone;\nreturn docs[0];";
 
   let resolveToLatest = $state(true);

@@ -27,11 +27,11 @@
   }
 
   const db = currentRoute.database;
-  let versions = $state.raw<Version[] | null>(null);
-  let comparedIndex = $state(0);
-  let proposal = $state.raw<Merged>({ text: "", differingPaths: [] });
-  let text = $state("");
-  let editorKey = $state(0); // incremented whenever the text is set from outside the editor
+  let versions = $state.raw<Version[] | null>(null); // newest first
+  let comparedIndex = $state(0); // the version that the diff compares with `text`
+  let proposal = $state.raw<Merged>({ text: "", differingPaths: [] }); // the merge of all versions
+  let text = $state(""); // the resolved version: the proposal with the user's edits
+  let editorKey = $state(0); // incremented to recreate the editor with a new text
   let busy = $state(false);
   let deleting = $state(false);
   let failure = $state<unknown>(null);
@@ -42,6 +42,7 @@
     return () => controller.abort();
   });
   guardUnsaved(() => text !== proposal.text);
+  // isInUse reports whether the user would lose work if the parent switched to another conflict.
   export const isInUse = () => busy || deleting || text !== proposal.text;
   $effect(() => (may("write") ? registerShortcuts({ keys: "mod+s", description: "Resolve and save", run: save }) : undefined));
 
@@ -63,7 +64,8 @@
       if (existing.length > 0) proposal = merge(existing);
       text = proposal.text;
       versions = loaded;
-      // compare with the second version, because the proposal resembles the newest
+      // Start with the second newest version. The proposal resembles the newest, so a diff with the
+      // newest would show little.
       comparedIndex = Math.min(1, loaded.length - 1);
       editorKey++;
     } catch (e) {
@@ -77,7 +79,10 @@
     onResolved();
   }
 
-  // submitResolution sends If-Match, so that it replaces only the versions that are shown.
+  // submitResolution resolves the conflict with a PUT or a DELETE of the document, and shows
+  // `outcome` as the notification. It sends the merged change vectors of the versions as If-Match,
+  // so that it replaces only the versions that are shown. If they have changed, it reloads them and
+  // keeps the user's edits.
   async function submitResolution(method: string, body: string | undefined, outcome: string) {
     busy = true;
     failure = null;

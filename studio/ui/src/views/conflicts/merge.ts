@@ -9,8 +9,9 @@ export interface Merged {
 
 const isObject = (value: string) => value[0] === "{";
 
-// merge combines versions of a document, given newest first. The result has the fields of all
-// versions, and the newest value wins where they differ.
+// merge combines versions of a document, given as JSON text, newest first. The result has the
+// fields of all versions, and the newest value wins where they differ. Objects are merged field by
+// field, but an array is taken as a whole.
 export function merge(versions: string[]): Merged {
   const differingPaths: string[] = [];
 
@@ -18,10 +19,12 @@ export function merge(versions: string[]): Merged {
     const newest = values[0]!;
     if (values.every((v) => v === newest)) return newest;
     if (!values.every(isObject)) {
+      // Arrays that differ only in whitespace do not count as a difference.
       if (!values.every((v) => isNested(v) && formatJson(v) === formatJson(newest))) differingPaths.push(path);
       return newest;
     }
     const objects = values.map(rawProperties);
+    // The sort moves @metadata to the end, and keeps the order of the other fields.
     const names = [...new Set(objects.flatMap((m) => [...m.keys()]))].sort((a, b) => Number(a === "@metadata") - Number(b === "@metadata"));
     return rawObject(
       names.map((name): [string, string] => {
@@ -36,14 +39,15 @@ export function merge(versions: string[]): Merged {
   return { text: formatJson(mergeValues(versions, "")), differingPaths: [...new Set(differingPaths)] };
 }
 
-// withCollection adds collection to the document's metadata unless the metadata already names one.
-// Without it, saving would remove the document from its collection.
+// withCollection adds collection to the metadata of the document in text, unless the metadata
+// already names a collection. Saving a document without @collection would remove it from its
+// collection.
 export function withCollection(text: string, collection: string | undefined): string {
   try {
     const { "@metadata": metadata = {} } = JSON.parse(text);
     if (!collection || !isObject(text.trim()) || "@collection" in metadata) return text;
   } catch {
-    return text; // the server reports the position of the error
+    return text; // invalid JSON is sent as it is, and the server reports where the error is
   }
   const fields = rawProperties(text);
   return rawObject(
@@ -51,7 +55,9 @@ export function withCollection(text: string, collection: string | undefined): st
   );
 }
 
-// mergeChangeVectors returns the change vector that has the highest etag of each replica.
+// mergeChangeVectors returns the change vector that has the highest etag of each replica. A change
+// vector is a comma-separated list of entries such as "A:7-ID": a node tag, an etag, and the ID of
+// the replica.
 export function mergeChangeVectors(vectors: string[]): string {
   const parseEtag = (entry: string) => BigInt(/:(\d+)-/.exec(entry)![1]!);
   const highest = new Map<string, string>();

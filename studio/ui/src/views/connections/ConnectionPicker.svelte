@@ -16,21 +16,25 @@
     check,
     onSelect,
   }: {
-    type: string;
-    taskType: string;
-    form: string;
-    name: string;
-    check?: () => Promise<TestReport[]>;
+    type: string; // the type of connection strings to offer, such as "Sql"
+    taskType: string; // the kind of task for which the connection is tested
+    form: string; // the ID of the HTML form that the select element belongs to
+    name: string; // the name of the selected connection string
+    check?: () => Promise<TestReport[]>; // replaces the default test of the connection
     onSelect?: (connection: Connection) => void;
   } = $props();
 
   const testRun = new TestRun<TestReport[]>();
 
   let connections = $state.raw<Connection[] | null>(null);
+  // editing is set while the EditConnection dialog is open. original is missing for a new
+  // connection string.
   let editing = $state.raw<{ original?: Connection } | null>(null);
 
   const current = $derived(connections?.find((c) => c.Name.toLowerCase() === name?.toLowerCase()));
 
+  // load reloads the connection strings, and selects the one whose name is `requested`, if given.
+  // It also hides the result of the last test, because the settings may have changed.
   async function load(requested?: string) {
     connections = (await loadConnections()).filter((c) => c.Type === type);
     testRun.inputKey = "";

@@ -1,4 +1,7 @@
-<!-- The connection strings of a database, with the tasks that use them. -->
+<!--
+  The connection strings of a database, with the tasks that use them. A connection string holds the
+  address and the credentials of another system.
+-->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
   import { SvelteMap } from "svelte/reactivity";
@@ -27,14 +30,17 @@
 
   const stored = new Polled<ConnectionsResponse>(apiPath("admin/connection-strings"));
   const tasks = new Polled<TaskList>(apiPath("tasks/status"));
-  const testRuns = new SvelteMap<string, TestRun<TestReport[]>>();
+  const testRuns = new SvelteMap<string, TestRun<TestReport[]>>(); // by connectionKey
 
+  // editing is set while the EditConnection dialog is open. original is missing for a new
+  // connection string.
   let editing = $state.raw<{ original?: Connection } | null>(null);
   let deleting = $state.raw<Connection | null>(null);
 
   const connections = $derived(listConnections(stored.value));
 
   const connectionKey = (c: Connection) => `${c.Type}/${c.Name}`;
+  // dependentTasks returns the tasks that use c, or undefined until the tasks are loaded.
   const dependentTasks = (c: Connection) =>
     tasks.value?.Tasks.filter((t) => taskKind(t).connection === c.Type && t.ConnectionString?.toLowerCase() === c.Name.toLowerCase());
 

@@ -1,4 +1,8 @@
-<!-- A dialog that creates or edits a connection string, and can test the unsaved values. -->
+<!--
+  A dialog that creates or edits a connection string, and can test the unsaved values. The help text
+  of most systems is about stored secrets, so a new connection string shows help only for Parquet
+  (type "Olap").
+-->
 <script lang="ts">
   import { untrack } from "svelte";
 
@@ -11,6 +15,8 @@
   import { toConnection, toForm, findSystem, listSystems, type Connection, type TestReport } from "./connections";
   import TestReports from "./TestReports.svelte";
 
+  // original is the connection string to edit, and is missing for a new one. type, if set, limits a
+  // new connection string to the systems of that type.
   let {
     original,
     type,
@@ -19,19 +25,22 @@
     close,
   }: { original?: Connection; type?: string; existing: Connection[]; onSaved: (name: string) => unknown; close: () => void } = $props();
 
-  const stored = untrack(() => original);
+  const stored = untrack(() => original); // the value of original when the dialog opened
   const systems = listSystems(untrack(() => stored?.Type ?? type));
   const testRun = new TestRun<TestReport[]>();
 
   let name = $state(stored?.Name ?? "");
   let systemIndex = $state(stored ? systems.indexOf(findSystem(stored)) : 0);
+  // The field values of each system in systems, so that switching the system loses no input.
   let forms = $state(systems.map((s) => toForm(s, stored && findSystem(stored) === s ? stored : undefined)));
 
   const system = $derived(systems[systemIndex]!);
   const body = $derived(toConnection(system, name.trim(), $state.snapshot(forms[systemIndex]!), stored));
-  // The server treats saving under an existing name as an update.
+  // A new connection string must not have the name of an existing one of its type, because the
+  // server would treat saving it as an update of the existing one.
   const isTaken = $derived(!stored && existing.some((c) => c.Type === body.Type && c.Name.toLowerCase() === body.Name.toLowerCase()));
 
+  // The test sends the unsaved values, with a placeholder name if the user has not entered one.
   const test = () =>
     testRun.run(JSON.stringify(body), async (signal) => [
       await post(apiPath("admin/connection-strings/test"), { body: { ...body, Name: body.Name || "new" }, signal }),

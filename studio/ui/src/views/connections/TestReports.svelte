@@ -7,7 +7,9 @@
 
   let { testRun }: { testRun: TestRun<TestReport[]> } = $props();
 
-  // The transforms of a task usually report the same things, so remove duplicates.
+  // The test of an ETL task returns one report for each of its transforms (scripts), and these
+  // reports usually say the same. distinct returns the non-empty values that `pick` selects from
+  // all reports, without duplicates.
   const distinct = (pick: (r: TestReport) => string | string[] | null | undefined) => [
     ...new Set(testRun.result?.flatMap((r) => pick(r) || [])),
   ];

@@ -14,16 +14,17 @@ export interface Connection {
 
 // TestReport is the result of a connection test.
 export interface TestReport {
-  Transform?: string;
+  Transform?: string; // the ETL transform that the report is about, if a task was tested
   Reachable: boolean;
-  Server: string;
-  Error: string;
-  Missing: string[] | null;
-  Guarantee: string;
-  Note: string;
+  Server: string; // the product and version of the other system
+  Error: string; // why the system is not reachable
+  Missing: string[] | null; // the permissions, tables or topics that the task lacks
+  Guarantee: string; // the delivery guarantee; a key of GUARANTEES in tasks/tasks.ts
+  Note: string; // why the guarantee is weaker than it could be
 }
 
-// TargetSystem describes the form for one external system. Its field names are dotted paths.
+// TargetSystem describes the form for one external system. The name of each field is the dotted
+// path of a property in the connection string, such as "Authentication.Basic.Username".
 export interface TargetSystem {
   title: string;
   defaults: Omit<Connection, "Name">; // the properties of every new connection string
@@ -32,9 +33,13 @@ export interface TargetSystem {
   help?: string;
 }
 
+// KAFKA_OPTIONS is the path of an object that the form shows as lines of the form name=value.
 const KAFKA_OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
 const SECRETS_HELP = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
 
+// sqlSystem returns the form for an SQL database. FactoryName identifies the kind of database in
+// new connection strings, and factories matches the factory names that identify it in existing
+// ones.
 const sqlSystem = (title: string, FactoryName: string, factories: RegExp, hint: string): TargetSystem => ({
   title,
   defaults: { Type: "Sql", FactoryName },
@@ -43,6 +48,9 @@ const sqlSystem = (title: string, FactoryName: string, factories: RegExp, hint: 
   help: SECRETS_HELP,
 });
 
+// parquetSystem returns the form for writing Parquet files. They are stored in the same kinds of
+// places as backups, so it reuses the fields of a backup target, with "lake" instead of "backups"
+// in the example path.
 const parquetSystem = (kind: TargetKind): TargetSystem => ({
   title: kind === "Local" ? "Parquet in a folder" : `Parquet on ${TARGETS[kind].title}`,
   defaults: { Type: "Olap" },
@@ -51,6 +59,8 @@ const parquetSystem = (kind: TargetKind): TargetSystem => ({
   help: kind === "Local" ? "Only operators may name a folder. In a cluster, every node needs to see the same one." : undefined,
 });
 
+// The order of SYSTEMS matters, because findSystem takes the first match. SQL Server and RabbitMQ
+// come last within their types, and match any connection string that the earlier systems do not.
 export const SYSTEMS: TargetSystem[] = [
   {
     title: "Rookery or RavenDB",
@@ -124,7 +134,8 @@ export function toForm(system: TargetSystem, c?: Connection): Record<string, any
 }
 
 // setPath sets the property at a path. An empty value removes the property, along with any objects
-// that this leaves empty, because the server treats an object that is present as selected.
+// that this leaves empty. The server takes the presence of an object, such as Authentication.Basic,
+// to mean that this option is chosen.
 function setPath(parent: Record<string, any>, [name, ...rest]: string[], value: unknown) {
   if (rest.length) value = setPath(parent[name!] ?? {}, rest, value);
   const isEmpty = !value || (typeof value === "object" && Object.values(value).every((child) => !child));
@@ -133,6 +144,7 @@ function setPath(parent: Record<string, any>, [name, ...rest]: string[], value: 
   return parent;
 }
 
+// parseOption splits "name=value" at the first equals sign.
 const parseOption = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=").slice(1).join("=").trim()];
 
 // toConnection applies form values to a connection string, and preserves the properties that the
@@ -164,6 +176,8 @@ export const listConnections = (stored: ConnectionsResponse | null) =>
 
 export const loadConnections = async () => listConnections(await get(apiPath("admin/connection-strings"))).map((item) => item.connection);
 
+// testSavedConnection tests a stored connection string for the given kind of task, by default for
+// ETL. It returns its one report in a list, because the test of a whole task returns several.
 export const testSavedConnection = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<TestReport[]> => [
   await post(apiPath("admin/connection-strings/test"), { query: { name, type, taskType }, signal }),
 ];

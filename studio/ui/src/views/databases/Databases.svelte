@@ -18,14 +18,16 @@
 
   const POLL_MS = 3000;
 
-  let creating = $state(false);
-  let busy = $state(false);
-  let deleting = $state("");
+  let creating = $state(false); // the NewDatabase dialog is open
+  let busy = $state(false); // a sample database is being created
+  let deleting = $state(""); // the name of the database to delete, once the user confirms
   // The statistics of each database, or the message of the error that prevented loading them.
   let statsByName = $state<Record<string, Stats | string>>({});
 
   const filter = $derived(currentRoute.query.filter ?? "");
   const databases = $derived((server.databases ?? []).filter((database) => database.Name.toLowerCase().includes(filter.toLowerCase())));
+  // The names of the listed databases that serve requests. They are joined into one string, so that
+  // the effect below restarts only if the names change, and not whenever the list is reloaded.
   const openNames = $derived(
     databases
       .filter(isOpen)
@@ -86,7 +88,8 @@
       const before = await loadStats(database.Name);
       const { OperationId } = await post("admin/compact", { body: { DatabaseName: database.Name, Documents: true } });
       await waitForOperation("", OperationId);
-      // this size includes the indexes, which the operation does not report
+      // The sizes come from the statistics, which include the indexes. The operation's result does
+      // not include them.
       const after = await loadStats(database.Name);
       notifySuccess(`${database.Name} compacted from ${formatSize(before)} to ${formatSize(after)}.`);
     } catch (e) {

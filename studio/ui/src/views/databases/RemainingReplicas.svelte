@@ -10,7 +10,8 @@
   import { replicaNodes, joinWithAnd, getNodeState, watchCluster } from "../cluster/cluster";
   import NodeBadge from "../cluster/NodeBadge.svelte";
 
-  // If node is empty, all replicas are deleted.
+  // node is the tag of the node whose replica is about to be deleted. If it is empty, the whole
+  // database is deleted, with all replicas.
   let { database, node = "" }: { database: string; node?: string } = $props();
 
   const cluster = watchCluster();
@@ -32,6 +33,7 @@
       };
     }),
   );
+  // The nodes on which the database stays available: their replicas remain and are healthy.
   const remainingNodes = $derived(replicas.filter((r) => r.remains && r.healthy).map((r) => r.tag));
 </script>
 

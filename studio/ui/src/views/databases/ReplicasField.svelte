@@ -1,6 +1,6 @@
 <!--
-  An input for the number of replicas of a new database. value stays undefined until the number of
-  nodes is known.
+  An input for the number of replicas of a new database. If the value prop is undefined, it gets the
+  default number as soon as the number of nodes is known.
 -->
 <script lang="ts">
   import { errorMessage } from "../../lib/api";

@@ -13,16 +13,17 @@
   import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
 
-  interface File {
+  interface ArchiveFile {
     Name: string;
-    Holds: string;
+    Holds: string; // a description of the file's contents
   }
 
-  let files = $state.raw<File[] | null>(null);
+  let files = $state.raw<ArchiveFile[] | null>(null);
   let failure = $state<unknown>(null);
 
   const databaseOptions = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
   const selected = $derived(parseNameList(currentRoute.query.databases)); // empty means all databases
+  // Inside a database, the view offers that database's package. Otherwise it offers the server's.
   const archiveUrl = $derived(
     currentRoute.database
       ? apiUrl(databasePath(currentRoute.database, "debug/info-package")).href
@@ -32,7 +33,9 @@
   $effect(() => {
     const controller = new AbortController();
     failure = null;
-    get<{ Files: File[] }>(archiveUrl, { query: { list: true }, signal: controller.signal }).then(
+    // With the list parameter, the server returns a list of the archive's files instead of the
+    // archive.
+    get<{ Files: ArchiveFile[] }>(archiveUrl, { query: { list: true }, signal: controller.signal }).then(
       ({ Files }) => (files = Files),
       (e) => isAborted(e) || (failure = e),
     );

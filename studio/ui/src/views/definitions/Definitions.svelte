@@ -1,6 +1,7 @@
 <!--
   Manages indexes, tasks and settings as files: downloads them, compares files with this database,
-  and applies them.
+  and applies them. Each difference is shown as a unified diff, without its first two lines, which
+  only name the file.
 -->
 <script lang="ts">
   import Download from "@lucide/svelte/icons/download";
@@ -29,14 +30,18 @@
   } from "./definitions";
 
   const database = currentRoute.database;
+  // The last comparison, which is a dry run on the server. It keeps the files and the prune option
+  // that were compared, so that Apply sends the same. plan identifies the changes that were found.
   const testRun = new TestRun<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
   const ACTION_ORDER = Object.keys(ACTIONS);
 
-  let files = $state.raw<Promise<DefinitionFile[]> | null>(null);
-  // individual files are never treated as the complete set of definitions
+  let files = $state.raw<Promise<DefinitionFile[]> | null>(null); // the files that the user chose
+  // isFolder is true if the user chose a whole folder rather than individual files. Only a folder
+  // counts as the complete set of definitions. With individual files, the definitions that have no
+  // file are neither listed nor deleted.
   let isFolder = $state(false);
-  let folder = $state(""); // the folder that individual files belong in
-  let prune = $state(false);
+  let folder = $state(""); // for individual files: the one of FOLDERS that they belong in
+  let prune = $state(false); // delete the definitions that have no file in the folder
   let confirming = $state(false);
   let folderInput: HTMLInputElement;
   let filesInput: HTMLInputElement;
@@ -47,6 +52,7 @@
       .sort((a, b) => ACTION_ORDER.indexOf(a.Action) - ACTION_ORDER.indexOf(b.Action)),
   );
   const countChanges = (action: Change["Action"]) => changes.filter((change) => change.Action === action).length;
+  // The number of definitions that Apply would create, update or delete.
   const applicableCount = $derived(changes.filter((change) => ACTIONS[change.Action].applies).length);
 
   const summary = $derived.by(() => {

@@ -1,4 +1,5 @@
-// Exports the definitions of a database as files, and applies such files or previews the changes.
+// Exports the definitions of a database as files, and applies such files or previews the changes. A
+// definition is the JSON of an index, a task, a subscription, a setting or the like.
 
 import { post, send } from "../../lib/api";
 import { rawElements, formatJson, rawProperties, rawObject } from "../../lib/json";
@@ -10,15 +11,21 @@ export interface DefinitionFile {
   text: string;
 }
 
+// Change is one difference between the files and the database.
 export interface Change {
   Kind: string;
   Name: string;
   File: string;
   Action: keyof typeof ACTIONS;
   Note: string | null;
-  Diff: string | null;
+  Diff: string | null; // a unified diff from the database to the file
 }
 
+// ACTIONS lists what the server can do about a difference, in the order in which the view shows
+// them. tone is the color of the tag, and applies is true if the action changes the database.
+// Refused means that the definition cannot be applied, and so nothing at all is. Locked means that
+// the definition stays unchanged, while the others are applied. Keep means that the definition has
+// no file and stays, because prune is off.
 export const ACTIONS = {
   Refused: { tone: "bad", applies: false },
   Locked: { tone: "warn", applies: false },
@@ -38,22 +45,27 @@ const TOTAL_BYTES_MAX = 16 << 20; // a larger total suggests that the user chose
 // version control sees no difference between the two.
 export async function exportDefinitions(): Promise<DefinitionFile[]> {
   const response = await (await send("GET", apiPath("admin/definitions"))).text();
+  // normalizeEscapes encodes each string in the JSON again, so that only the characters that need
+  // it are escaped.
   const normalizeEscapes = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
   return rawElements(rawProperties(response).get("Definitions")!)
     .map(rawProperties)
     .map((d) => ({ path: JSON.parse(d.get("File")!), text: formatJson(normalizeEscapes(d.get("Definition")!), "", 0) + "\n" }));
 }
 
-// guessFolder returns the folder in which the database has a definition file with this name.
+// guessFolder returns the folder in which an export of the database has a file with this name, or
+// "" if it has no such file.
 export async function guessFolder(name: string): Promise<string> {
   const match = (await exportDefinitions()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
   return match?.path.split("/")[0] ?? "";
 }
 
-// relativePath strips the name of the chosen folder. A file that was chosen individually has no
-// folder.
+// relativePath returns the path of a file within the chosen folder. For a file that was chosen
+// individually, it returns the file's name.
 const relativePath = (file: File) => (file.webkitRelativePath ? file.webkitRelativePath.replace(/^[^/]*\//, "") : file.name);
 
+// readFiles reads the JSON files among the selected files. It skips hidden files and folders, whose
+// names start with a dot.
 export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
   const files = selected.filter((f) => /\.json$/i.test(f.name) && !/(^|\/)\./.test(relativePath(f)));
   if (files.length === 0) throw new Error("There are no JSON files in what you chose.");
@@ -72,8 +84,10 @@ export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
   );
 }
 
-// applyDefinitions sends the files as raw text. If query has the plan from a dry run, the server
-// refuses to make changes that differ from that plan.
+// applyDefinitions applies the files to the database or, with dryRun, only lists the changes. With
+// prune, definitions that have no file are deleted. If plan is the Plan that a dry run returned,
+// the server refuses to make changes that differ from those of the dry run. The files are sent as
+// raw text.
 export function applyDefinitions(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
   const list = files.map(({ path, text }) => rawObject(Object.entries({ File: JSON.stringify(path), Definition: text })));
   return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(apiPath("admin/definitions"), {

@@ -14,7 +14,7 @@
   const attachments = $derived(draft.stored?.metadata["@attachments"] ?? []);
   let input = $state<HTMLInputElement>();
   let uploading = $state(""); // the name of the file that is being uploaded
-  let deleting = $state("");
+  let deleting = $state(""); // the name of the attachment to delete, once the user confirms
   let replacing = $state<File[]>([]); // files that have the name of an existing attachment
   let failure = $state<unknown>(null);
 
@@ -36,6 +36,8 @@
     await draft.reload();
   }
 
+  // onFilesSelected uploads the files with new names at once. Files that would replace an
+  // attachment wait in `replacing` until the user confirms.
   function onFilesSelected(files: File[]) {
     if (!may("write")) return; // files can be dropped even without the upload button
     replacing = files.filter(isTaken);

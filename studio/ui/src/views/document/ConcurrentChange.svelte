@@ -8,8 +8,9 @@
 
   let { draft }: { draft: Draft } = $props();
 
-  // Format the text so that the diff shows only real differences. Unedited text is left alone, so
-  // that it does not become dirty.
+  // The server's version is pretty-printed, so format the user's text too, and the diff shows only
+  // real differences. Unedited text is left alone, because formatting it could make it count as an
+  // unsaved change.
   //
   // svelte-ignore state_referenced_locally
   if (draft.dirty) draft.formatText();

@@ -21,7 +21,7 @@
   let counters = $state.raw<Counter[]>([]);
   let name = $state("");
   let value = $state("1");
-  let deleting = $state("");
+  let deleting = $state(""); // the name of the counter to delete, once the user confirms
   let failure = $state<unknown>(null);
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
@@ -29,7 +29,7 @@
   const isInteger = $derived(/^-?\d+$/.test(value.trim()));
 
   $effect(() => {
-    void [draft.changeCount, draft.stored];
+    void [draft.changeCount, draft.stored]; // reload when the document or its counters change
     const controller = new AbortController();
     void load(controller.signal);
     return () => controller.abort();
@@ -51,6 +51,8 @@
     }
   }
 
+  // applyOperation changes one counter, and reloads. type is "Increment", which adds delta; "Put",
+  // which sets the counter to delta; or "Delete".
   async function applyOperation(type: string, counter: string, delta = "0") {
     const operation = `{"Type":"${type}","CounterName":${JSON.stringify(counter)},"Delta":${delta}}`;
     await post(path, { body: `{"Documents":[{"DocumentId":${JSON.stringify(draft.id)},"Operations":[${operation}]}]}` });
@@ -67,6 +69,7 @@
     }
   }
 
+  // edit copies a counter into the form.
   const edit = (c: Counter) => ([name, value] = [c.name, c.value]);
 </script>
 

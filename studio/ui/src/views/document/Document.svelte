@@ -6,6 +6,9 @@
   import DocumentEditor from "./DocumentEditor.svelte";
   import NewDocument from "./NewDocument.svelte";
 
+  // In the URL, "id" alone opens an existing document. "new" creates a document in the collection
+  // that it names, where "@empty" means no collection. For a new document, "id" is the initial ID,
+  // and "like" is the ID of a document to clone.
   const { id = "", new: collection = "", like = "" } = $derived(currentRoute.query);
 </script>
 

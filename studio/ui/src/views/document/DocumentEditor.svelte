@@ -1,4 +1,8 @@
-<!-- The editor for an existing document, with the side panel next to it. -->
+<!--
+  The editor for an existing document, with the side panel next to it. Instead of the editor, it
+  shows a revision if the URL has the revision's change vector, or a comparison if the document was
+  changed elsewhere.
+-->
 <script lang="ts">
   import Editor from "../../components/Editor.svelte";
   import Confirm from "../../components/Confirm.svelte";
@@ -18,7 +22,7 @@
   // svelte-ignore state_referenced_locally (the editor is recreated for another ID)
   const draft = new Draft(currentRoute.database, id);
   const collection = $derived(draft.stored?.metadata["@collection"] ?? "");
-  let deleting = $state(false);
+  let deleting = $state(false); // the dialog that confirms the deletion is open
 
   $effect(draft.watch);
   $effect(draft.clearStaleErrors);

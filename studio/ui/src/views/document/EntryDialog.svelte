@@ -1,12 +1,12 @@
 <!--
-  A dialog that adds a time series entry or edits an existing one. A new name creates a new time
-  series.
+  A dialog that adds a time series entry or edits an existing one. Adding an entry under a name that
+  the document does not have yet creates that time series.
 -->
 <script lang="ts" module>
   export interface Entry {
     Timestamp: string;
     Tag: string | null;
-    Values: (number | string)[];
+    Values: (number | string)[]; // the strings are "NaN", "Infinity" and "-Infinity"
   }
 </script>
 
@@ -26,7 +26,7 @@
   let [timestamp, values, tag] = $state([entry?.Timestamp ?? new Date().toISOString(), entry?.Values.join(", ") ?? "", entry?.Tag ?? ""]);
   let failure = $state("");
 
-  const numbers = $derived(values.split(/[\s,;]+/).filter(Boolean));
+  const numbers = $derived(values.split(/[\s,;]+/).filter(Boolean)); // not yet parsed or validated
   const isComplete = $derived(name.trim() !== "" && numbers.length > 0);
 
   async function submit() {
@@ -36,7 +36,9 @@
       if (invalid) throw new Error(`“${invalid}” is not a number.`);
       if (isNaN(Date.parse(timestamp))) throw new Error("Enter the time as 2026-01-31 13:05, or 2026-01-31T13:05Z for UTC.");
       const entry = { Timestamp: new Date(timestamp).toISOString(), Values: numbers.map(Number), Tag: tag.trim() || null };
-      // An incremental time series adds up values that have the same timestamp.
+      // A name that starts with "INC:" denotes an incremental time series, which adds up the values
+      // that have the same timestamp. It takes increments without tags, instead of entries to
+      // append.
       const operations = /^INC:/i.test(name) ? { Increments: [{ ...entry, Tag: undefined }] } : { Appends: [entry] };
       await post(databasePath(draft.db, "timeseries"), { query: { docId: draft.id }, body: { Name: name.trim(), ...operations } });
       setQuery({ series: name.trim() });

@@ -11,6 +11,8 @@
   import IdTakenDialog from "./IdTakenDialog.svelte";
   import { blankTemplate, cloneTemplate } from "./template";
 
+  // cloneFrom is the ID of the document to copy, or empty to start with a blank document. The
+  // collection "@empty" means no collection.
   let { collection, cloneFrom, id: initialId }: { collection: string; cloneFrom: string; id: string } = $props();
 
   const draft = new Draft(currentRoute.database, "");
@@ -37,6 +39,8 @@
     setQuery({ id: savedId, new: null, like: null });
   }
 
+  // changeId closes IdTakenDialog, and selects the part of the ID after its prefix, so that the
+  // user can type another.
   async function changeId() {
     draft.takenId = "";
     await tick(); // let the dialog restore the focus first

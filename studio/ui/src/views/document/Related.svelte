@@ -12,7 +12,9 @@
   let related = $state.raw<{ id: string; path: string; collection: string }[] | null>(null);
   let failure = $state<unknown>(null);
 
-  // candidateIds yields every string that could be a document ID, with its path.
+  // candidateIds yields every string in value that looks like a document ID, with its path. Such a
+  // string has no whitespace, contains a slash or a hyphen, and is within the server's limit of 512
+  // for the length of an ID.
   function* candidateIds(value: unknown, path = ""): Generator<[string, string]> {
     if (typeof value === "string") {
       if (value.length <= 512 && /^\S*[/-]\S*$/.test(value)) yield [value, path];
@@ -24,6 +26,9 @@
   }
 
   $effect(() => {
+    // paths maps the first IDS_MAX candidates to their paths. A Map keeps the last value for a key,
+    // so the list is reversed to keep the first path of a repeated ID. The results are reversed
+    // back into the order of the document.
     const paths = new Map([...candidateIds(JSON.parse(draft.stored?.text || "{}"))].reverse().slice(-IDS_MAX));
     if (paths.size === 0) {
       related = [];

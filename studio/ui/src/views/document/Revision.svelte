@@ -13,7 +13,7 @@
 
   let { draft, changeVector }: { draft: Draft; changeVector: string } = $props();
 
-  let reverting = $state(false);
+  let reverting = $state(false); // the dialog that confirms the revert is open
   const revisionPromise = $derived(loadRevision(draft.db, changeVector));
 
   async function revert() {

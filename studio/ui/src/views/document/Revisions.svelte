@@ -18,7 +18,7 @@
   let failure = $state<unknown>(null);
 
   $effect(() => {
-    void draft.stored;
+    void draft.stored; // reload when the document changes
     const controller = new AbortController();
     const query = { id: draft.id, pageSize: limit, metadataOnly: true };
     get(databasePath(draft.db, "revisions"), { query, signal: controller.signal }).then(
@@ -31,6 +31,8 @@
     return () => controller.abort();
   });
 
+  // flagLabel returns a label that says how a revision came about, or "" for an ordinary write.
+  // Each pair is a flag in @flags and its label, and the first flag that the revision has wins.
   const flagLabel = (metadata: Metadata) =>
     [
       ["DeleteRevision", "Deleted"],

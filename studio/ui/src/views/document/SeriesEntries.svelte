@@ -11,6 +11,7 @@
   import type { Draft } from "./draft.svelte";
   import EntryDialog, { type Entry } from "./EntryDialog.svelte";
 
+  // name is the name of the time series, and total is its number of entries.
   let { draft, name, total }: { draft: Draft; name: string; total: number } = $props();
 
   // Range is an inclusive time range. For a single entry, From equals To.
@@ -21,13 +22,14 @@
 
   const CHART_ENTRIES_MAX = 2000; // the chart shows this many of the latest entries
   const LISTED_RANGES_MAX = 8; // how many ranges the delete confirmation lists
+  // The CSS variables for the colors of the chart's lines.
   const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = databasePath(draft.db, "timeseries");
   let chartEntries = $state.raw<Entry[]>([]);
   let failure = $state<unknown>(null);
-  let deleting = $state(false);
+  let deleting = $state(false); // the dialog that confirms the deletion is open
   let editing = $state.raw<Entry | null>(null);
   let selected = $state.raw<Range[]>([]);
   let lastToggled = 0; // the index of the last toggled row
@@ -42,7 +44,7 @@
   });
 
   $effect(() => {
-    void [draft.changeCount, total];
+    void [draft.changeCount, total]; // reload when the time series changes
     const controller = new AbortController();
     const query = { docId: draft.id, name, start: Math.max(0, total - CHART_ENTRIES_MAX), pageSize: CHART_ENTRIES_MAX };
     get(path, { query, signal: controller.signal }).then(
@@ -54,6 +56,8 @@
   });
   $effect(() => () => pages.close());
 
+  // An entry can have several values. The chart has one line for each position in Values, as far as
+  // there are colors.
   const valueCount = $derived(Math.max(1, ...chartEntries.map((e) => e.Values.length)));
   const lines = $derived(
     Array.from({ length: Math.min(valueCount, COLORS.length) }, (_, i) => ({
@@ -61,6 +65,8 @@
       color: COLORS[i]!,
     })),
   );
+  // The chart's data: the times in Unix seconds, then the values of each line. A value that is
+  // missing or not a finite number is null.
   const data = $derived([
     chartEntries.map((e) => new Date(e.Timestamp).getTime() / 1000),
     ...lines.map((_, i) => chartEntries.map((e) => (typeof e.Values[i] === "number" ? (e.Values[i] as number) : null))),
@@ -71,6 +77,8 @@
     { key: "tag", title: "Tag", width: 80, fills: true },
   ];
 
+  // containsRow returns a predicate that reports whether a range contains the entry in row i. The
+  // server's timestamps all have the same format, so they can be compared as strings.
   const containsRow = (i: number) => (range: Range) => {
     const at = pages.row(i)?.Timestamp ?? "";
     return range.From <= at && at <= range.To;
@@ -88,8 +96,9 @@
   }
 
   const isSingleEntry = $derived(selected.length === 1 && selected[0]!.From === selected[0]!.To);
-  // Entries of incremental time series are sums, and rollups are derived from other series, so
-  // neither can be edited.
+  // The entries of an incremental time series, whose name starts with "INC:", are sums. A rollup,
+  // whose name contains "@", is aggregated from another series. The Studio offers no editing for
+  // either.
   const isEditable = $derived(!/^INC:/i.test(name) && !name.includes("@"));
   const formatRange = ({ From, To }: Range) => (From === To ? formatTime(From) : `${formatTime(From)} to ${formatTime(To)}`);
 

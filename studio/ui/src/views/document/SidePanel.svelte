@@ -1,6 +1,6 @@
 <!--
-  The panel next to the document editor, with tabs for its metadata, extensions and related
-  documents.
+  The panel next to the document editor, with tabs for the document's metadata, attachments,
+  counters, time series, revisions and related documents.
 -->
 <script lang="ts">
   import type { Component } from "svelte";
@@ -25,6 +25,8 @@
     { name: "revisions", title: "Revisions", view: Revisions },
     { name: "related", title: "Related", view: Related },
   ]);
+  // Unless the URL names a tab, the panel shows Properties. If the document does not exist, it
+  // shows Revisions (tabs[4]), because a deleted document may still have revisions.
   const selected = $derived(tabs.find((t) => t.name === currentRoute.query.tab) ?? (draft.stored ? tabs[0]! : tabs[4]!));
 </script>
 

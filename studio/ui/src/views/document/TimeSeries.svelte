@@ -26,7 +26,7 @@
   const selected = $derived(allSeries.find((s) => s.Name.toLowerCase() === currentRoute.query.series?.toLowerCase()) ?? allSeries[0]);
 
   $effect(() => {
-    void [draft.changeCount, draft.stored];
+    void [draft.changeCount, draft.stored]; // reload when the document or its time series change
     const controller = new AbortController();
     get(databasePath(draft.db, "timeseries/stats"), { query: { docId: draft.id }, signal: controller.signal }).then(
       (response) => (allSeries = response.TimeSeries),

@@ -14,21 +14,24 @@ const RELOAD_DELAY_MS = 300;
 
 export class Draft {
   readonly db: string;
-  readonly id: string; // empty for a new document, until the server assigns an ID
+  readonly id: string; // empty for a new document
 
   text = $state(""); // the text in the editor
   // The version that the edits are based on, or null if the document does not exist.
   stored = $state.raw<StoredDocument | null>(null);
-  // The version written elsewhere since then: null for a deletion, undefined if there is none.
+  // The version that was written elsewhere after `stored` was loaded: null for a deletion, and
+  // undefined if there is no such version.
   newerVersion = $state.raw<StoredDocument | null | undefined>();
   saveRejected = $state(false); // a save was rejected because of a newer version
   takenId = $state(""); // the ID that a new document could not use, because it already exists
   loaded = $state(false);
   busy = $state(false);
   failure = $state<unknown>(null);
-  markers = $state.raw<ErrorMarker[]>([]);
+  markers = $state.raw<ErrorMarker[]>([]); // where in the text the server found an error
   editorKey = $state(0); // incremented to recreate the editor with a new text
-  changeCount = $state(0); // incremented when counters or time series change
+  // changeCount is incremented by each scheduled reload. The views of counters and time series
+  // reload when it changes, because their data can change while the document stays the same.
+  changeCount = $state(0);
 
   #savedText = $state(""); // the text as of the last load or save
   #controller = new AbortController();
@@ -39,6 +42,7 @@ export class Draft {
     [this.db, this.id] = [db, id];
   }
 
+  // dirty reports whether the editor has unsaved changes.
   get dirty() {
     return this.text !== this.#savedText;
   }
@@ -57,9 +61,9 @@ export class Draft {
     this.start(version?.text ?? "");
   }
 
-  // watch loads the document, and reloads it whenever the document or its extensions change, until
-  // the returned function is called.
-  // It runs untracked, because a calling effect must not depend on the state of the draft.
+  // watch loads the document, and reloads it whenever the document, its counters or its time series
+  // change, until the returned function is called. It runs untracked, so that an effect that calls
+  // it does not run again whenever the state of the draft changes.
   watch = (): (() => void) => untrack(() => this.#watch());
 
   #watch(): () => void {
@@ -70,6 +74,8 @@ export class Draft {
         this.scheduleReload(); // changes made while disconnected are not replayed
       },
       onMessage: (m) => {
+        // Skip the server's confirmations of the commands above, and notifications about the
+        // version that is already loaded, such as the user's own save.
         if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.scheduleReload();
       },
     });
@@ -81,6 +87,7 @@ export class Draft {
     };
   }
 
+  // scheduleReload reloads after RELOAD_DELAY_MS. Further calls until then share that reload.
   scheduleReload() {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
@@ -89,14 +96,17 @@ export class Draft {
     }, RELOAD_DELAY_MS);
   }
 
-  // reload fetches the document again. If only its extensions, such as counters, have changed, the
-  // user continues editing on top of the new version.
+  // reload fetches the document again. The result replaces the editor's text only on the first
+  // load, or if the document did not exist and the user has typed nothing. If the server's text is
+  // unchanged, for example because only a counter was added, the user continues editing on top of
+  // the new version. Otherwise the result becomes newerVersion, and the user decides.
   async reload() {
     if (this.busy) return;
     const reloadId = ++this.#reloadCount;
     try {
       const version = await loadDocument(this.db, this.id, this.#controller.signal);
-      if (this.busy || reloadId !== this.#reloadCount) return; // a later reload has newer data
+      // The response is outdated if a save or a later reload has started in the meantime.
+      if (this.busy || reloadId !== this.#reloadCount) return;
       if (!this.loaded || (!this.stored && !this.dirty)) this.reset(version);
       else if (version?.text === this.stored?.text) [this.stored, this.newerVersion] = [version, undefined];
       else this.newerVersion = version;
@@ -105,8 +115,9 @@ export class Draft {
     }
   }
 
-  // save stores the text if the document has not changed on the server, and returns the document's
-  // ID. It returns undefined if the server rejects the write.
+  // save stores the text under id if the document has not changed on the server, and returns the
+  // document's ID, which the server may have completed or generated. It returns undefined if the
+  // write fails, or if another save is in progress.
   async save(id = this.id): Promise<string | undefined> {
     if (this.busy) return;
     this.busy = true;
@@ -119,7 +130,7 @@ export class Draft {
       this.#savedText = text;
       const version = await loadDocument(this.db, result.Id);
       if (version?.metadata["@change-vector"] === result.ChangeVector) [this.stored, this.newerVersion] = [version, undefined];
-      else this.newerVersion = version; // another write followed at once
+      else this.newerVersion = version; // another client wrote right after the save
       return result.Id;
     } catch (e) {
       await this.#handleSaveError(e, id);
@@ -163,7 +174,8 @@ export class Draft {
         this.newerVersion = await loadDocument(this.db, id);
         this.saveRejected = true;
       } catch (reason) {
-        // for example a conflict, which does not mean that the document was deleted
+        // The newer version could not be loaded, for example because the document is in conflict.
+        // Show that error, because a null newerVersion would claim that the document was deleted.
         this.failure = reason;
       }
       return;

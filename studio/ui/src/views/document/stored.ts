@@ -42,7 +42,8 @@ export interface StoredDocument {
   metadata: Metadata;
 }
 
-// stripServerMetadata returns the JSON of a document without the server-managed metadata.
+// stripServerMetadata returns the JSON of a document without the server-managed metadata. fields
+// holds the document's raw JSON values, by field name.
 export function stripServerMetadata(fields: Map<string, string>): string {
   const metadata = [...rawProperties(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVER_METADATA.has(name));
   const rest = [...fields].filter(([name]) => name !== "@metadata");
@@ -55,6 +56,8 @@ export function parseDocument(json: string): StoredDocument {
   return { text: formatJson(stripServerMetadata(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
 }
 
+// fetchDocument returns the first result of a request, or null if the document does not exist. A
+// 404 that names an exception type reports some other error, and is thrown.
 async function fetchDocument(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
   try {
     const response = await send("GET", path, { query, signal });

@@ -23,18 +23,25 @@
     search: Search;
     conditions: Condition[];
     order?: Order;
-    total: number;
+    total: number; // the number of documents that match
     onIndexConfirmed: () => void; // the user has agreed to create the index
-    onRemove: () => void; // a condition or the sort order was removed, along with its focused button
+    // onRemove is called after a condition or the sort order was removed. The button that had the
+    // focus disappears with it, so the parent must move the focus.
+    onRemove: () => void;
   } = $props();
 
+  // remove removes a condition or the sort order. `change` holds the URL parameters that do so.
   function remove(change: Record<string, string | null>) {
     setQuery(change);
     onRemove();
   }
 
+  // pathKey is equal for paths that differ only in quotes and array brackets, such as
+  // Lines[].Product and Lines.Product.
   const pathKey = (path: string) => JSON.stringify(parsePath(path).filter(Boolean));
 
+  // replaceField replaces a field in the conditions and the sort order. It applies the server's
+  // suggestion for a misspelled field name.
   function replaceField(oldPath: string, newPath: string) {
     const replacePath = (path: string) => (pathKey(path) === pathKey(oldPath) ? newPath : path);
     setQuery({

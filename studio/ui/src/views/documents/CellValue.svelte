@@ -13,13 +13,15 @@
     value: string | undefined; // raw JSON
     rowId: string; // the document ID of the row
     references: References;
-    active: boolean; // links are reachable by Tab only in the active row
+    active: boolean; // the row has the keyboard cursor; only then can Tab reach its links
   } = $props();
 
   const ITEMS_MAX = 8; // more array items don't fit in a cell
 
-  const isArray = $derived(value?.startsWith('["') ?? false);
-  const items = $derived(isArray ? rawElements(value!) : value?.[0] === '"' ? [value] : []);
+  const isStringArray = $derived(value?.startsWith('["') ?? false);
+  // The raw JSON values that may be IDs: the items of an array that starts with a string, or the
+  // value itself if it is a string.
+  const items = $derived(isStringArray ? rawElements(value!) : value?.[0] === '"' ? [value] : []);
   const visibleItems = $derived(items.slice(0, ITEMS_MAX).map((json) => ({ json, id: json[0] === '"' ? displayValue(json) : "" })));
   const isLink = (id: string) => id.toLowerCase() !== rowId.toLowerCase() && references.has(id);
 
@@ -32,7 +34,7 @@
 
 {#if !visibleItems.some(({ id }) => isLink(id))}
   <span class:soft={value === "null"}>{abbreviate(value)}</span>
-{:else if isArray}
+{:else if isStringArray}
   [{#each visibleItems as { json, id }, i (i)}{i > 0 ? ", " : ""}{@render item(json, id)}{/each}{items.length > ITEMS_MAX ? ", …" : ""}]
 {:else}
   {@render item(value!, visibleItems[0]!.id)}

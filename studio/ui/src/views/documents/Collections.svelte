@@ -16,11 +16,15 @@
   import { formatCount } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
 
+  // view is the view that the links open. selected is the name of the selected collection, or empty
+  // for all documents.
   let { view, selected, children }: { view: "documents" | "schema"; selected: string; children: Snippet } = $props();
 
   let nav: HTMLElement;
 
   const names = $derived(collectionNames());
+  // ariaCurrent returns the aria-current attribute of a collection's link. It is set only for the
+  // selected collection, so it also serves as a predicate.
   const ariaCurrent = (name: string) => (name.toLowerCase() === selected.toLowerCase() ? "page" : undefined);
   const selectedIndex = $derived(names.findIndex(ariaCurrent));
 

@@ -16,12 +16,14 @@
     close,
   }: {
     collection: string;
-    columns: Column[];
-    available: string[]; // field paths
+    columns: Column[]; // the columns that the table shows now
+    available: string[]; // the paths of the fields that the table has seen
     onApply: (columns: Column[] | null) => void; // null restores the default columns
     close: () => void;
   } = $props();
 
+  // All columns that the dialog lists, in order. Those that the table shows come first.
+  //
   // svelte-ignore state_referenced_locally (only the initial value is needed)
   let choices = $state([
     ...columns.map((c) => ({ ...c, shown: true })),
@@ -29,8 +31,8 @@
       .filter((path) => !columns.some((c) => c.key === path))
       .map((path) => ({ ...createColumn(path), shown: false })),
   ]);
-  let path = $state("");
-  let search = $state("");
+  let path = $state(""); // the text of the "Add a field" input
+  let search = $state(""); // the text of the "Filter columns" input
   let suggestions = $state.raw<string[]>([]); // paths to suggest, including nested fields
 
   $effect(() => {
@@ -55,6 +57,7 @@
   const fieldCount = $derived(selected.filter((c) => isField(c.key)).length);
   const isValid = $derived(selected.length > 0 && fieldCount <= FIELDS_MAX);
 
+  // add shows the column whose path the user has typed, and lists it if it is not listed yet.
   function add() {
     const key = path.trim();
     if (!key) return;

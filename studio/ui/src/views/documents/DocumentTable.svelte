@@ -34,7 +34,7 @@
   import { createColumn, isField, loadPreview, documentsQuery, defaultColumns, cellText, type Row } from "./table";
   import CellValue from "./CellValue.svelte";
 
-  const RANGE_SELECT_MAX = 10_000; // the most documents that one click can select
+  const RANGE_SELECT_MAX = 10_000; // the most documents that one Shift-click can select
   const STALE_POLL_MS = 1000; // polling interval while the index is stale
 
   const db = currentRoute.database; // constant, because switching databases recreates the view
@@ -43,9 +43,10 @@
   // svelte-ignore state_referenced_locally (the table is recreated for another collection)
   const preferenceKey = `columns/${db}/${collection}`;
 
+  // The columns that the user has chosen, or null for the default columns.
   let customColumns = $state.raw(loadPreference<Column[] | null>(preferenceKey, null));
   let available = $state.raw<string[]>([]); // the field paths that the documents have
-  let firstRow = $state.raw<Row>(); // determines which columns are numeric
+  let firstRow = $state.raw<Row>(); // a sample that shows which fields are numbers or nested
 
   const filter = $derived(currentRoute.query.filter ?? "");
   const parsedFilter = $derived(parseFilter(filter));
@@ -53,9 +54,11 @@
   const sortKey = $derived(isQueryable(currentRoute.query.sort ?? "") ? currentRoute.query.sort! : "");
   const descending = $derived(currentRoute.query.desc !== undefined);
   const order = $derived(sortKey ? { key: sortKey, descending } : undefined);
+  // search runs the query for the filter and the sort order. It is null if there is neither.
   const search = $derived(conditions.length > 0 || order ? new Search(db, collection, buildQuery(collection, conditions, order)) : null);
 
-  // Fields that are used for filtering or sorting are always shown.
+  // baseColumns are the chosen or default columns. `columns` also has the fields that are used for
+  // filtering or sorting, unless they are inside arrays. It inserts them after the first column.
   const baseColumns = $derived(customColumns ?? defaultColumns(collection, available, firstRow));
   const columns = $derived.by(() => {
     const used = new Set([...conditions.map((c) => c.path), sortKey].filter((path) => path && !path.includes("[]")));
@@ -66,6 +69,9 @@
     }));
   });
 
+  // load returns a page of rows: from activeSearch if the table is filtered or sorted, and
+  // otherwise from the collection's preview. The first load requests a preview even if there is a
+  // search, because the preview reports which fields the documents have.
   async function load(activeSearch: Search | null, start: number, size: number, signal: AbortSignal) {
     const isFirstLoad = available.length === 0;
     const fields = () => columns.map((c) => c.key).filter(isField);
@@ -90,9 +96,10 @@
   });
 
   let selected = $state.raw(new Set<string>()); // document IDs
-  let lastToggled = 0;
+  let lastToggled = 0; // the index of the row at which a Shift-click starts its range
 
   let grid: Grid<Row>;
+  // A change of the filter or the sort order replaces `pages`. The table then starts over.
   $effect.pre(() => {
     const currentPages = pages;
     untrack(() => {
@@ -109,7 +116,7 @@
   // New writes appear at once, unless the user has scrolled down, where they would shift the
   // visible rows.
   let atTop = true;
-  let lastEtag: number | undefined;
+  let lastEtag: number | undefined; // the database's last etag, which changes with each write
   $effect(() => {
     const etag: number | undefined = currentDatabase.stats?.LastDocEtag;
     untrack(() => {
@@ -119,6 +126,7 @@
     });
     lastEtag = etag;
   });
+  // A stale index returns more results as it catches up, even without new writes.
   $effect(() => {
     if (!search?.isStale) return;
     const timer = setInterval(() => atTop && !search?.isLoading && pages.refresh(), STALE_POLL_MS);
@@ -131,7 +139,7 @@
     setQuery({ sort: isSame && descending ? null : key, desc: isSame && !descending });
   }
 
-  let filtering = $state(false);
+  let filtering = $state(false); // FilterForm is open
   let filterButton: HTMLButtonElement;
 
   function onVisibleRange(from: number, to: number) {
@@ -139,6 +147,8 @@
     pages.setVisibleRange(from, to);
   }
 
+  // toggle selects or deselects row i. With extendRange, it selects all rows from lastToggled to i,
+  // and requests their IDs from the server unless all of these rows are loaded.
   async function toggle(i: number, extendRange: boolean) {
     const toggledRow = pages.row(i);
     if (!toggledRow) return;
@@ -200,6 +210,7 @@
 
   const isFiltered = $derived(conditions.length > 0);
   const isEmpty = $derived(pages.loaded && pages.count === 0);
+  // The number of documents in the collection, or in the database, regardless of the filter.
   const total = $derived(
     !isFiltered ? pages.count : ((collection ? currentDatabase.collections[collection] : currentDatabase.stats?.CountOfDocuments) ?? 0),
   );

@@ -18,7 +18,7 @@
     close,
   }: {
     collection: string;
-    total: number;
+    total: number; // the number of documents in the collection
     ids: string[]; // the IDs of the selected documents
     columns: string[]; // the paths of the visible columns
     close: () => void;
@@ -26,12 +26,14 @@
 
   // svelte-ignore state_referenced_locally (a selection, if any, is the default)
   let onlySelected = $state(ids.length > 0);
+  // "spreadsheet" is CSV that is adapted to spreadsheet programs. "csv" keeps the values exact, so
+  // that the file can be imported again.
   let format = $state<"spreadsheet" | "csv" | "json" | "jsonl">("spreadsheet");
   const extension = $derived(format === "spreadsheet" ? "csv" : format);
   let onlyVisible = $state(true); // export only the visible columns
 
-  // The CSV names of the built-in columns. Size and contents exist only in the table and are not
-  // exported.
+  // The built-in columns whose field name in the export differs from their key in the table. Size
+  // and Contents map to undefined, because they exist only in the table and are not exported.
   const CSV_NAMES: Record<string, string | undefined> = {
     "@last-modified": "@metadata.@last-modified",
     "@size": undefined,

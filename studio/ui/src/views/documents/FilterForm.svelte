@@ -19,12 +19,13 @@
   } = $props();
 
   let fields = $state.raw<Field[]>([]);
-  let name = $state("");
+  let name = $state(""); // the field as the user typed it
   let operator = $state<Condition["operator"]>("=");
   let value = $state("");
   let fieldInput: HTMLInputElement;
 
-  // Without a schema, the user can still type a field.
+  // The collection's schema supplies the suggested fields and their types. There is none for the
+  // table of all documents or if loading fails, but the user can still type a field.
   //
   // svelte-ignore state_referenced_locally (the table is recreated for another collection)
   const schemaLoaded = (collection ? loadSchema(currentRoute.database, collection) : Promise.reject()).then(
@@ -33,13 +34,17 @@
   );
   $effect(() => fieldInput.focus());
 
+  // The field paths to suggest. Fields that hold only objects are omitted from the schema's list.
   const paths = $derived([...new Set([...fields.filter((f) => !hasOnlyType(f, "object")).map((f) => f.Path), ...available])]);
+  // The metadata columns to suggest, as pairs of key and title. A column is omitted if a field has
+  // its title as its name, and Collection is offered only in the table of all documents.
   const metadataColumns = $derived(
     [...METADATA_COLUMNS].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)),
   );
 
-  // The user can type a name as the column header shows it. The match ignores case if no field
-  // matches exactly.
+  // path is the field path or metadata key that `name` refers to, or `name` itself if nothing
+  // matches. The user can type a name as the column header shows it. The match ignores case if no
+  // field matches exactly.
   const path = $derived.by(() => {
     const text = name.trim();
     const candidates = [...metadataColumns, ...[...paths, ...fields.map((f) => f.Path)].map((p) => [p, p])];
@@ -47,7 +52,8 @@
       candidates.find(([, title]) => equals(title!, text) || equals(title!, joinPath(text)));
     return (find((a, b) => a === b) ?? find((a, b) => a.toLowerCase() === b.toLowerCase()))?.[0] ?? text;
   });
-  // A condition on an array applies to its items.
+  // The schema's description of the field. For an array, it is the description of the items,
+  // because a condition on an array applies to its items.
   const field = $derived(fields.find((f) => f.Path === `${path}[]`) ?? fields.find((f) => f.Path === path));
 
   async function submit(event: SubmitEvent) {

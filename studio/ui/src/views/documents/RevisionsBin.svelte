@@ -19,9 +19,11 @@
   ];
 
   let selected = $state.raw(new Set<string>()); // document IDs
-  let purging = $state(false);
+  let purging = $state(false); // the dialog that confirms the permanent deletion is open
   let busy = $state(false);
-  let knownRows = 0; // the number of rows seen so far; the server reports no total
+  // The server reports no total, so knownRows stands in for it: the number of rows seen so far,
+  // plus one if the last page was full, so that scrolling to the end loads the next page.
+  let knownRows = 0;
 
   const pages = new PagedRows<Metadata>(async (start, pageSize, signal) => {
     const { Results } = await get(databasePath(db, "revisions/bin"), { query: { start, pageSize }, signal });
@@ -58,9 +60,9 @@
       for (const id of selected) {
         const { Results } = await get(databasePath(db, "revisions"), { query: { id, metadataOnly: true } });
         const revisions: Metadata[] = Results.map((r: { "@metadata": Metadata }) => r["@metadata"]);
-        const existing = revisions.find((metadata) => !metadata["@flags"]?.includes("DeleteRevision"));
-        if (!existing) throw new Error(`No revision of ${id} from before its deletion exists.`);
-        IdToChangeVector[id] = existing["@change-vector"];
+        const lastBeforeDeletion = revisions.find((metadata) => !metadata["@flags"]?.includes("DeleteRevision"));
+        if (!lastBeforeDeletion) throw new Error(`No revision of ${id} from before its deletion exists.`);
+        IdToChangeVector[id] = lastBeforeDeletion["@change-vector"];
       }
       await post(databasePath(db, "revisions/revert/docs"), { body: { IdToChangeVector } });
       afterChange(`${pluralize(selected.size, "document")} restored.`);

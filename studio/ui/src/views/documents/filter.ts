@@ -8,6 +8,8 @@ import { hasOnlyType, type Field } from "../schema/schema";
 
 interface Operator {
   title: string;
+  // What the operator compares the field with: a string, number or boolean ("value"), only a string
+  // ("text"), or nothing.
   operand: "value" | "text" | "nothing";
   rql: (field: string, parameter: string) => string;
 }
@@ -47,7 +49,8 @@ export const METADATA_COLUMNS = new Map([
   ["@last-modified", "Modified"],
 ]);
 
-// serializeFilter encodes a filter for the URL: [["Freight",">",100]].
+// serializeFilter encodes a filter for the URL as a JSON array with a path, an operator and, if
+// needed, a value for each condition: [["Freight",">",100]].
 export const serializeFilter = (conditions: Condition[]) =>
   conditions.length === 0
     ? ""
@@ -79,16 +82,18 @@ export function parseFilter(text: string): Condition[] | null {
     }));
 }
 
-// conditionFromInput builds a condition from the user's input. Digits become a number only if the
-// field holds numbers, so that a postal code stays a string.
+// conditionFromInput builds a condition from the text that the user typed. field is the schema's
+// description of the field, if there is one. It decides whether the text becomes a number, a
+// boolean or a string, so that a postal code, for example, stays a string.
 export function conditionFromInput(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
   const { operand } = operators[operator];
   const withValue = (value: string) => ({ path, operator, value });
   if (operand === "nothing") return withValue("");
   if (operand === "text" || path === "@id") return withValue(JSON.stringify(text));
   const trimmed = text.trim();
-  // A string also equals the number with the same digits, which suits a field that holds both
-  // types.
+  // In a query, a string also equals the number with the same digits. For = and !=, a string thus
+  // suits a field that holds both types, and a number is sent only if the field holds nothing else.
+  // For a range, a number is sent unless the field is known to hold no numbers.
   const isRange = operator !== "=" && operator !== "!=";
   const wantsNumber = isRange ? !field || "number" in field.Types : field && hasOnlyType(field, "number");
   if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(trimmed)) return withValue(trimmed);
@@ -104,6 +109,7 @@ export function describeCondition({ path, operator, value }: Condition): string 
   return `${METADATA_COLUMNS.get(path) ?? path} ${operators[operator].title} ${valueText}`.trim();
 }
 
+// isDateOnly reports whether a raw JSON value is a valid date without a time, such as "2026-01-31".
 function isDateOnly(json: string): boolean {
   const text = displayValue(json);
   return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
@@ -118,6 +124,8 @@ export function buildQuery(collection: string, conditions: Condition[], order?: 
   const toRql = (path: string) => (path === "@id" ? "id()" : field(METADATA_COLUMNS.has(path) ? `@metadata.${path}` : path));
   const parameters = new Map<string, string>();
 
+  // parameter adds value to the parameters under a unique name that is derived from the last name
+  // in path, and returns the reference to it, such as $Freight or $Freight2.
   function parameter(path: string, value: string): string {
     const baseName = /[A-Za-z]\w*/.exec(parsePath(path).findLast(Boolean) ?? "")?.[0] ?? "value";
     let key = baseName;
@@ -129,6 +137,7 @@ export function buildQuery(collection: string, conditions: Condition[], order?: 
   const where = conditions.map(({ path, operator, value }) => {
     const { operand, rql } = operators[operator];
     if (operand === "nothing") return rql(toRql(path), "");
+    // "contains" runs as a regular expression, so escape the characters that are special in one.
     if (operator === "contains") value = JSON.stringify(displayValue(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
     // A date without a time matches the whole day.
     if (operand === "value" && path !== "@id" && isDateOnly(value))

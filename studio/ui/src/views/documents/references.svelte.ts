@@ -6,27 +6,30 @@ import { SvelteSet } from "svelte/reactivity";
 import { databasePath, post } from "../../lib/api";
 import { isDate } from "../schema/schema";
 
-const BATCH_DELAY_MS = 60; // rows that are scrolled past share one request
+const BATCH_DELAY_MS = 60; // the strings that appear within this time share one request
 const BATCH_SIZE = 1000; // strings per request
 const CACHE_MAX = 50_000; // beyond this many strings, the cache is cleared
 const ID_LENGTH_MAX = 512;
 
-// Prose is not worth looking up. A string with spaces is looked up only if it has an ID prefix.
+// couldBeId reports whether text is worth looking up. Dates and prose are not: a string with spaces
+// is looked up only if it starts with an ID prefix such as "orders/".
 const couldBeId = (text: string) => text.length <= ID_LENGTH_MAX && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
 
 export class References {
   #existingIds = new SvelteSet<string>(); // in lower case, because IDs are case-insensitive
-  #requested = new Set<string>();
+  #requested = new Set<string>(); // the strings that are queued or were looked up
   #queue: string[] = [];
-  #generation = $state(0);
+  #generation = $state(0); // incremented by recheck, to rerun the effects that called lookUp
   #timer: ReturnType<typeof setTimeout> | undefined;
   #controller = new AbortController();
 
   constructor(readonly db: string) {}
 
+  // has reports whether a lookup has found a document whose ID is text.
   has = (text: string) => this.#existingIds.has(text.toLowerCase());
 
-  // lookUp queues text for a lookup. An effect that calls it runs again after recheck.
+  // lookUp queues text for a lookup. The has() method reports the result once it has arrived. An
+  // effect that calls lookUp runs again after each call of recheck.
   lookUp(text: string) {
     void this.#generation;
     if (this.#requested.has(text) || !couldBeId(text)) return;

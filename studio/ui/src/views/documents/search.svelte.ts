@@ -9,17 +9,20 @@ import type { Hint } from "../query/hints";
 import type { QueryWithParameters } from "./filter";
 import type { Row } from "./table";
 
-// A click on a column header must not keep the server indexing for minutes without confirmation.
-const CONFIRM_INDEX_THRESHOLD = 100_000; // in documents
+// If a query needs a new auto-index over more documents than this, the user must confirm it first.
+// A mere click on a column header must not keep the server indexing for minutes.
+const CONFIRM_INDEX_THRESHOLD = 100_000;
 
 export class Search {
   index = $state(""); // the index that served the query; empty until the first response
   createsIndex = $state(false); // the query creates an auto-index, because no index has the fields
-  documentsToIndex = $state(0); // the number of documents to index, while the user has not confirmed
+  // The number of documents that the new auto-index would read, while the query waits for the user
+  // to confirm it. It is 0 at all other times.
+  documentsToIndex = $state(0);
   isStale = $state(false);
-  hints = $state.raw<Hint[]>([]);
+  hints = $state.raw<Hint[]>([]); // the server's suggestions for misspelled names
 
-  #isPlanned = false;
+  #isPlanned = false; // the query may run: it needs no new index, or creating one is allowed
   #pendingRequests = 0;
 
   constructor(
@@ -28,16 +31,20 @@ export class Search {
     readonly query: QueryWithParameters,
   ) {}
 
-  // isLoading reports whether a request is pending. A request may outlast the refresh interval, and
-  // a refresh must not cancel it.
+  // isLoading reports whether a request is pending. The table skips its automatic refreshes during
+  // that time, because a refresh cancels pending requests, and a slow request would never finish.
   get isLoading() {
     return this.#pendingRequests > 0;
   }
 
+  // confirmIndexing allows the query to run, and so to create its auto-index.
   confirmIndexing() {
     [this.documentsToIndex, this.createsIndex, this.#isPlanned] = [0, true, true];
   }
 
+  // #plan decides whether the query may run, without running it. It may if the server has an index
+  // for it, or if the new auto-index would be small. Otherwise #plan sets documentsToIndex, and the
+  // search has no results until confirmIndexing is called.
   async #plan(signal?: AbortSignal) {
     const plan = await post(databasePath(this.db, "queries"), {
       query: { debug: "explain" },
@@ -89,6 +96,7 @@ export class Search {
   }
 }
 
+// parseRow converts a document in a query result to a table row; see loadRows for the parameters.
 function parseRow(json: string, paths: string[], includeAllFields: boolean): Row {
   const fields = rawProperties(json);
   const metadata = JSON.parse(fields.get("@metadata")!);

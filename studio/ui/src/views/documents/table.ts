@@ -21,11 +21,12 @@ export interface Row {
 export interface Page {
   rows: Row[];
   total: number;
-  available: string[]; // the field paths that these documents have
+  available: string[]; // the paths of the top-level fields that these documents have
 }
 
-// loadPreview loads a page of the documents in collection, or of all documents if it is empty, most
-// recently written first. Without columns, it returns all fields.
+// loadPreview loads a page of the documents in collection, most recently written first. An empty
+// collection name means all documents. column lists the paths of the values to return; if the list
+// is empty, the rows have all top-level fields.
 export async function loadPreview(
   db: string,
   collection: string,
@@ -62,19 +63,23 @@ export const BUILT_IN_COLUMNS: Record<string, Column> = {
   "@contents": { key: "@contents", title: "Contents", width: 620 },
 };
 
-// A name needs its quotes only as part of a longer path.
+// columnTitle returns the header of a field's column. A path puts quotes around a name that has
+// special characters, as in 'v1.2'.Name. If the path is a single name, the title omits the quotes.
 const columnTitle = (path: string) => (parsePath(path).length === 1 && parsePath(path)[0]) || path;
 
 export const createColumn = (path: string, sample?: Row): Column =>
   isField(path) ? { key: path, title: columnTitle(path), width: 150, number: isNumber(sample?.values.get(path)) } : BUILT_IN_COLUMNS[path]!;
 
-// defaultColumns returns the columns to show until the user chooses some.
+// defaultColumns returns the columns to show until the user chooses some. For a collection, they
+// include the first fields that are neither objects nor arrays in the sample row.
 export const defaultColumns = (collection: string, available: string[], sample?: Row): Column[] =>
   (collection
     ? ["@id", ...available.filter((path) => !isNested(sample?.values.get(path))).slice(0, DEFAULT_FIELD_COUNT), "@last-modified"]
     : ["@id", "@collection", "@last-modified", "@size", "@contents"]
   ).map((path) => createColumn(path, sample));
 
+// isField reports whether a column key is the path of a document field, rather than a built-in
+// column.
 export const isField = (path: string) => !Object.hasOwn(BUILT_IN_COLUMNS, path);
 
 export function cellText(row: Row, path: string): string {
@@ -90,7 +95,7 @@ export function cellText(row: Row, path: string): string {
 }
 
 // documentsQuery returns a query for the documents with these IDs, or for the whole collection if
-// there are none.
+// ids is empty.
 export function documentsQuery(collection: string, ids: string[] = []): string {
   const from = `from ${collection ? quoteRql(collection) : "@all_docs"}`;
   return ids.length === 0 ? from : `${from} where id() in (${ids.map(quoteRql).join(", ")})`;

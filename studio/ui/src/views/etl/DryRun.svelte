@@ -1,4 +1,7 @@
-<!-- A dry run of an ETL transform: shows what it would send for the chosen documents. -->
+<!--
+  A dry run of an ETL transform, which is one script of an ETL task: shows what the transform would
+  send for the chosen documents.
+-->
 <script lang="ts">
   import Flask from "@lucide/svelte/icons/flask-conical";
 
@@ -13,6 +16,8 @@
   import DryRunStep from "./DryRunStep.svelte";
   import { parseDryRunResult, type DryRunResult } from "./steps";
 
+  // configuration returns the task's current definition. unit is the noun for what the script
+  // produces, such as "row". markers receives the positions of errors in the script.
   let {
     configuration,
     transform,
@@ -23,10 +28,11 @@
   const testRun = new TestRun<DryRunResult & { deleted: boolean }>();
 
   let ids = $state<string[]>([]);
-  let deleted = $state(false);
+  let deleted = $state(false); // run the script as if the documents had been deleted
 
-  // Test only the selected transform, and enable it. An error in another transform does not matter
-  // here.
+  // testedDefinition has only the selected transform, and enables it, so that an error in another
+  // transform does not matter. Its JSON is compared with that of the last run to detect an outdated
+  // result. Name and TaskId are blank, so that renaming or saving the task is not such a change.
   const testedDefinition = $derived<Definition>({
     ...configuration(),
     Name: "",
@@ -47,6 +53,7 @@
     markers.markError(testRun.failure, Transforms);
   }
 
+  // runOn starts a dry run for one document.
   export function runOn(id: string, asDeleted: boolean) {
     [ids, deleted] = [[id], asDeleted];
     void run();

@@ -1,6 +1,7 @@
 <!--
-  The editor for an ETL task: its scripts with a dry run, its settings, its status and its dead
-  letters.
+  The editor for an ETL task: its transforms with a dry run, its settings, its status and its dead
+  letters. A transform is a script with the collections that it reads. A dead letter records a
+  document that the task failed to process.
 -->
 <script lang="ts">
   import { tick, untrack } from "svelte";
@@ -29,22 +30,25 @@
   const draft = untrack(() => props.draft);
   const type = ETL_TYPES[draft.kind]!;
   const markers = new ScriptMarkers();
-  const id = $props.id();
+  const id = $props.id(); // the element ID of the list of suggested collections
 
-  let selected = $state(0);
+  let selected = $state(0); // the index of the transform that is shown
   let dryRun = $state<DryRun>();
 
   const transforms = $derived<Definition[]>(draft.current.Transforms);
   const collections = $derived(Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@"));
 
-  // The server requires a name, which an unsaved task may not have yet.
+  // configuration returns the definition to send for a dry run or a connection test. The server
+  // requires a name, which an unsaved task may not have yet.
   const configuration = () => ({ ...draft.current, Name: draft.current.Name.trim() || "new", TaskId: draft.id });
   const checkTarget = async () => (await post(apiPath("admin/etl/check"), { body: configuration() })).Results;
 
+  // A queue task has its own BrokerType, Kafka or RabbitMq, which follows its connection string.
   function onConnectionSelected(c: Connection) {
     if (c.Type === "Queue") draft.current.BrokerType = c.BrokerType;
   }
 
+  // createNew returns a new transform, preferably for a collection that no transform reads yet.
   function createNew() {
     const unused = Object.entries(currentDatabase.collections).filter(
       ([name]) => !transforms.some((transform) => transform.Collections?.includes(name)),
@@ -57,11 +61,14 @@
     if (index >= 0) showTransform(index);
   }
 
+  // showTransform selects the transform with this index, and returns to the default tab, Script.
   function showTransform(transform: number) {
     selected = transform;
     setQuery({ tab: null });
   }
 
+  // testDeadLetter starts a dry run of the dead letter's document with the transform that failed on
+  // it, or with the first transform if that one no longer exists.
   async function testDeadLetter(deadLetter: DeadLetter) {
     showTransform(
       Math.max(
@@ -73,7 +80,8 @@
     dryRun?.runOn(deadLetter.Id, deadLetter.Deleted);
   }
 
-  // The server rejects a list of collections together with ApplyToAllDocuments.
+  // applyToAll sets whether a transform reads all documents. It clears the list of collections,
+  // because the server rejects such a list together with ApplyToAllDocuments.
   function applyToAll(transform: Definition, all: boolean) {
     transform.ApplyToAllDocuments = all;
     transform.Collections = [];

@@ -1,6 +1,6 @@
 <!--
-  Edits the tables, indexes or queues of an ETL task. It offers to add those that the scripts use
-  but the list lacks.
+  Edits the targets of an ETL task: the tables, indexes or queues that its scripts load data into.
+  It offers to add the targets that the scripts use but the list lacks.
 -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";
@@ -10,6 +10,7 @@
   import type { Definition } from "../tasks/draft.svelte";
   import { findTargetNames, newTarget, type TargetListSpec } from "./etl";
 
+  // hasRouting is true if the broker uses routing keys, as RabbitMQ does.
   let {
     spec,
     transforms,
@@ -42,10 +43,10 @@
           <span class="soft">{spec.id.label}</span><input class="input id" autocomplete="off" bind:value={target[spec.id.property]} />
         </label>
       {/if}
-      {#each Object.entries(spec.flags) as [flag, label] (flag)}
+      {#each Object.entries(spec.flags) as [flag, flagLabel] (flag)}
         <label class="check">
           <input type="checkbox" checked={target[flag]} onchange={(e) => (target[flag] = e.currentTarget.checked)} />
-          {label}
+          {flagLabel}
         </label>
       {/each}
       {#if hasRouting && spec.routingKey && target.SendDeletes}<label class="check">

@@ -1,4 +1,6 @@
-<!-- The status of each transform of an ETL task, with its recent batches. -->
+<!--
+  The status of each transform (script) of an ETL task, with its recent batches.
+-->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
@@ -14,10 +16,13 @@
   import CardStack from "../tasks/CardStack.svelte";
   import { STATE_TONES, type Details, type Task } from "../tasks/tasks";
 
+  // name is the name of the task. unit is the noun for what its scripts produce, such as "row".
   let { name, unit }: { name: string; unit: string } = $props();
 
   interface Transform extends Details, Pick<Task, "Lag" | "Processed" | "LastError"> {
     Name: string;
+    // The most documents that the next batch reads. Only the node that owns the task reports
+    // BatchSize and Batches.
     BatchSize: number | null;
     Batches:
       { Start: string; Documents: number; Rows: number; Bytes: number; Failed: number; TransformMs: number; LoadMs: number }[] | null;
@@ -27,11 +32,11 @@
 
   const stats = new Polled<{ Results: { Owner: string | null; Transforms: Transform[] }[] }>(apiPath("etl/stats"), () => ({ name }), 1000);
 
-  let resetting = $state<string | null>(null);
+  let resetting = $state<string | null>(null); // the transform to reset, once the user confirms
 
   const task = $derived(stats.value?.Results[0]);
   const recentBatches = (transform: Transform) =>
-    (transform.Batches ?? []).toSorted((a, batch) => Date.parse(batch.Start) - Date.parse(a.Start)).slice(0, BATCHES_MAX);
+    (transform.Batches ?? []).toSorted((a, b) => Date.parse(b.Start) - Date.parse(a.Start)).slice(0, BATCHES_MAX);
 
   async function reset(transformationName: string) {
     await send("RESET", apiPath("admin/etl"), { query: { configurationName: name, transformationName }, body: {} });

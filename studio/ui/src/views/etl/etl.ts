@@ -5,13 +5,15 @@ import { post } from "../../lib/api";
 import type { Field } from "../../lib/fields";
 import { apiPath, type Definition } from "../tasks/draft.svelte";
 
-// TargetListSpec describes the list in a definition that holds the options of tables, indexes or
-// queues.
+// A target is a table, an index or a queue that a script loads data into. The definition of a task
+// lists its targets with their options, and TargetListSpec describes that list for one type of
+// task.
 export interface TargetListSpec {
-  property: string;
+  property: string; // the property of the definition that holds the list
   title: string;
-  noun: string;
+  noun: string; // what one target is called, such as "table"
   name: string; // the property that holds the name of each target
+  // The option of a target that names the column or property for the ID of the source document.
   id?: { property: string; label: string; defaultValue: string };
   routingKey?: string; // the property that holds the routing key of deletes, for RabbitMQ
   flags: Record<string, string>; // checkbox labels, by property
@@ -20,9 +22,9 @@ export interface TargetListSpec {
 
 export interface EtlType {
   defaults: Definition; // the initial properties of a new task
-  unit: string; // what one call of loadTo produces, such as "row"
+  unit: string; // what one call of the script function loadTo produces, such as "row"
   targets?: TargetListSpec;
-  options: Field[];
+  options: Field[]; // the fields of the Settings tab
 }
 
 const checkboxField = (name: string, label: string): Field => ({ name, label, type: "check", wide: true });
@@ -94,13 +96,15 @@ export const ETL_TYPES: Record<string, EtlType> = {
   },
 };
 
+// newTarget returns a list entry for the target whose name is `text`.
 export const newTarget = ({ name, id }: TargetListSpec, text: string): Definition => ({
   [name]: text,
   ...(id && { [id.property]: id.defaultValue }),
 });
 
-// findTargetNames finds the targets that a script loads to. The result is only a hint, because the
-// server validates the script.
+// findTargetNames returns the names of the targets that a script loads to, from calls such as
+// loadToOrders(…) and loadTo("Orders", …) outside of comment lines. It only matches patterns, and
+// may miss targets. That is enough for a hint, because the server validates the script.
 export const findTargetNames = (script: string | null | undefined) =>
   Array.from(
     (script ?? "").replace(/^\s*\/\/.*/gm, "").matchAll(/\bloadTo(?:(\w+)\s*\(|\s*\(\s*["']([^"'\\]+)["']\s*,)/g),
@@ -109,17 +113,20 @@ export const findTargetNames = (script: string | null | undefined) =>
 
 const STARTER_FIELDS_MAX = 6; // the maximum number of fields in a starter script
 
-// scalarFields returns the fields of a collection's first document that fit in a column.
+// scalarFields returns the names of the fields of a collection's first document that fit in a
+// column and can be written without quotes. It omits Id, the default name of the ID column.
 async function scalarFields(collection: string): Promise<string[]> {
   const Query = `from ${JSON.stringify(collection)} limit 1`;
-  // any script will do as a starting point
+  // If the query fails or finds nothing, use a placeholder field, because the script is only a
+  // starting point.
   const first = (await post(apiPath("queries"), { body: { Query } }).catch(() => null))?.Results[0] ?? { Name: "" };
   return Object.keys(first)
     .filter((name) => /^[A-Za-z_]\w*$/.test(name) && name !== "Id" && typeof first[name] !== "object")
     .slice(0, STARTER_FIELDS_MAX);
 }
 
-// starterScript returns a script that works for a collection without changes.
+// starterScript returns the initial script of a new transform, which works for the collection
+// without changes. kind is a key of ETL_TYPES.
 async function starterScript(kind: string, collection: string): Promise<string> {
   const target = kind === "ElasticSearchEtl" ? collection.toLowerCase() : collection;
   const load = /^[A-Z]\w*$/.test(target) ? `loadTo${target}(` : `loadTo(${JSON.stringify(target)}, `;
@@ -145,8 +152,9 @@ export async function updateStarterScript(kind: string, task: Definition) {
   const { Script, Collections } = transform;
   if (others.length > 0 || Collections.length !== 1 || !generatedScripts.has(Script)) return;
   const template = await newEtlDefinition(kind, Collections[0]);
-  if (transform.Script !== Script) return;
+  if (transform.Script !== Script) return; // the user edited the script during the request
   const { targets } = ETL_TYPES[kind]!;
+  // Rename the transform only if it is still named after the collection of its old script.
   if (findTargetNames(Script)[0]?.toLowerCase() === transform.Name.toLowerCase()) transform.Name = Collections[0];
   transform.Script = template.Transforms[0].Script;
   if (targets?.required) task[targets.property] = template[targets.property];

@@ -21,10 +21,12 @@
   const HOVER_RADIUS = 2; // in pixels
   const SLOWEST_COUNT = 10; // the number of batches in the list of the slowest
 
-  const name = $derived(currentRoute.query.name ?? "");
+  const name = $derived(currentRoute.query.name ?? ""); // the index to show; empty for all
 
   let history = $state.raw(new BatchHistory());
-  let renderTick = $state(0); // incremented when history changes, which is not deeply reactive
+  // Svelte does not notice changes inside `history`, so renderTick is incremented after each
+  // change. Code that shows the history reads renderTick in order to run again.
+  let renderTick = $state(0);
   let failure = $state<unknown>(null);
   const timeline = new Timeline(() => history.span());
 
@@ -45,6 +47,7 @@
       const feed = openFeed(databasePath(currentRoute.database, "indexes/performance/live"), { onMessage: addBatches }, query);
       return () => feed.close();
     }
+    // A paused timeline needs no live feed. If the view was opened paused, load the history once.
     if (untrack(() => history.indexes.length) > 0) return;
     const controller = new AbortController();
     get(databasePath(currentRoute.database, "indexes/performance"), { query, signal: controller.signal }).then(
@@ -55,11 +58,13 @@
   });
 
   const indexes = $derived((void renderTick, [...history.indexes]));
-  // While the timeline is moving, the statistics update once per second, and include the batches
-  // that are about to scroll into view.
+  // span is the time range that the tables sum up. While the timeline is moving, span starts at a
+  // whole second, so that it changes only once per second. It then has no end, so that it includes
+  // the batches that are about to scroll into view.
   const second = $derived(Math.floor(timeline.span.from / 1000));
   const span = $derived(timeline.paused ? timeline.span : { from: second * 1000, to: Infinity });
   const sums = $derived(indexes.map((index) => ({ index, sum: sumBatches(index, span) })));
+  // The steps that get a column: those that take more than 1% of the time of some index.
   const steps = $derived(STEP_ORDER.filter((step) => sums.some(({ sum }) => sum.steps[step] > sum.time / 100)));
   const slowest = $derived(
     indexes

@@ -1,4 +1,5 @@
-// The indexing batches that the server reports.
+// The indexing batches that the server reports. An index processes changed documents in batches,
+// and commits each batch as one transaction.
 
 import { parseTimestamp } from "../../lib/format";
 import type { TimeRange } from "../../lib/timeline.svelte";
@@ -8,10 +9,12 @@ const HISTORY_MAX = 5000; // batches kept per index
 export interface Batch {
   start: number; // in Unix milliseconds
   end: number;
-  batches: number; // the server merges small batches that ran close together
+  // The number of batches that this record stands for. It can be more than 1, because the server
+  // merges the records of small batches that ran close together.
+  batches: number;
   documents: number;
   entries: number;
-  removed: number;
+  removed: number; // the number of deleted documents whose entries were removed
   results: number; // the number of reduce results that changed
   failed: number;
   size: number; // the size of the entries, in bytes
@@ -25,7 +28,9 @@ export interface Index {
   batches: Batch[]; // oldest first
 }
 
-// STEPS lists the steps of a batch in order, each with its label and color.
+// STEPS lists the steps of a batch in order, each with its label and the CSS variable of its color.
+// Remove processes deleted documents. Refer finds changes to the documents and compare-exchange
+// values that the maps have loaded. Store writes the output documents of a map-reduce index.
 export const STEPS = {
   Remove: ["Remove", "--bad"],
   Refer: ["Follow references", "--soft"],
@@ -39,6 +44,7 @@ export const STEPS = {
 export type Step = keyof typeof STEPS;
 export const STEP_ORDER = Object.keys(STEPS) as Step[];
 
+// END_REASONS has a text for each reason why a batch ended.
 export const END_REASONS = {
   Done: "caught up",
   Bytes: "memory limit for a batch reached",
@@ -76,12 +82,13 @@ export class BatchHistory {
       }
       const last = index.batches.at(-1)?.end ?? 0;
       index.batches.push(...Performance.map(parseBatch).filter((b: Batch) => b.end > last));
+      // Allow an excess of 10%, so that the array is not shifted for each new batch.
       if (index.batches.length > HISTORY_MAX * 1.1) index.batches.splice(0, index.batches.length - HISTORY_MAX);
     }
   }
 
-  // span returns the time from the first start to the last end, or undefined if there are no
-  // batches.
+  // span returns the start of the first batch and the end of the last batch of all indexes, or
+  // undefined if there are no batches.
   span(): [number, number] | undefined {
     const nonEmpty = this.indexes.filter((i) => i.batches.length > 0);
     if (nonEmpty.length)
@@ -98,6 +105,8 @@ export function* visibleBatches(index: Index, { from, to }: TimeRange): Generato
   }
 }
 
+// busyTime returns the total time of a batch's steps, in milliseconds. For merged batches, it
+// excludes the pauses between them, unlike end - start.
 export const busyTime = (b: Batch) => Object.values(b.steps).reduce((sum, ms) => sum + ms, 0);
 
 export interface BatchTotals {

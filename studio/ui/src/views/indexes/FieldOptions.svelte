@@ -9,19 +9,22 @@
   type Options = Record<string, any>;
   let { fields = $bindable() }: { fields: Record<string, Options | null> } = $props();
 
-  let name = $state("");
+  let name = $state(""); // the text of the input that adds a field
   let customAnalyzers = $state.raw<string[]>(); // the names of the custom analyzers
 
   const id = $props.id();
   const BUILT_IN_ANALYZERS = ["Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"];
 
-  // These are only suggestions. If loading fails, the user can still type a name.
+  // loadAnalyzerNames loads the names of the custom analyzers, once. They are only offered for
+  // completion in the Analyzer input, so a failure is ignored: the user can still type a name.
   const loadAnalyzerNames = async () =>
     (customAnalyzers ??= await get(databasePath(currentRoute.database, "analyzers")).then(
       ({ Analyzers }) => Analyzers.map((a: { Name: string }) => a.Name),
       () => undefined,
     ));
 
+  // choices lists the options that are edited with a drop-down. key is the property in the options
+  // of a field, and the first of the values is shown if that property is not set.
   const choices: { key: string; title: string; values: string[] }[] = [
     { key: "Indexing", title: "Indexing", values: ["Default", "Search", "Exact", "No"] },
     { key: "Storage", title: "Stored", values: ["No", "Yes"] },

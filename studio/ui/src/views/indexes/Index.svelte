@@ -19,11 +19,13 @@
   import IndexTest, { type IndexingError } from "./IndexTest.svelte";
   import { isAutoIndex, type Definition } from "./indexes";
 
+  // STARTER_MAPS holds the map that a new index starts with, in each language. The user can switch
+  // the language only while this map is unedited, because switching replaces the map.
   const STARTER_MAPS = {
     javascript: "map('Orders', d => ({\n  Company: d.Company\n}))",
     csharp: "from d in docs.Orders\nselect new {\n  d.Company\n}",
   };
-  const EMPTY: Definition = { Name: "", Maps: [STARTER_MAPS.javascript], Reduce: null, Fields: {} };
+  const NEW_DEFINITION: Definition = { Name: "", Maps: [STARTER_MAPS.javascript], Reduce: null, Fields: {} };
 
   let definition = $state<Definition | null>(null);
   let savedJson = $state(""); // the definition as loaded, to detect changes
@@ -34,6 +36,8 @@
 
   const name = $derived(currentRoute.query.name ?? "");
   const isAuto = $derived(isAutoIndex(name));
+  // The test panel is open while the URL has the parameter "test". IndexTest stores its selected
+  // tab in that parameter; the initial value "new" names no tab.
   const testing = $derived(currentRoute.query.test !== undefined);
 
   $effect(() => {
@@ -46,7 +50,7 @@
     try {
       const loaded: Definition = requested
         ? (await get(databasePath(currentRoute.database, "indexes"), { query: { name: requested } })).Results[0]
-        : structuredClone(EMPTY);
+        : structuredClone(NEW_DEFINITION);
       definition = { ...loaded, Fields: loaded.Fields ?? {} };
       savedJson = JSON.stringify(definition);
     } catch (e) {
@@ -56,17 +60,21 @@
 
   guardUnsaved(() => may("write") && definition !== null && !isAuto && savedJson !== JSON.stringify(definition));
 
+  // detectLanguage chooses the syntax highlighting for a map or a reduce. Text that starts like a
+  // LINQ query is C#. For a missing reduce, the markup passes "from", which selects C#.
   const detectLanguage = (text: string) => (/^\s*(from|docs|timeSeries|counters)\b/.test(text) ? "csharp" : "javascript");
 
   const POSITION_PATTERN = /line (\d+), column (\d+): ([^\n]*)/.source;
   const toMarker = (match: string[]): ErrorMarker => ({ line: Number(match[1]), column: Number(match[2]), message: match[3]! });
 
-  // findMarkers returns the markers for one part of the definition. They come from the server's
-  // error ("map 2 of 3: line 1, column 5: …"), or else from the documents that failed in that step.
+  // findMarkers returns the error markers for the editor of one map, or of the reduce. If the
+  // server rejected the definition, the marker comes from its error, such as "map 2 of 3: line 1,
+  // column 5: …", in which part must match the text before the position. Otherwise the markers come
+  // from the indexing errors of the last test whose Action is step, without duplicates.
   function findMarkers(part: RegExp, step: string): ErrorMarker[] {
     const match = new RegExp(`${part.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
     if (match) return [toMarker(match)];
-    // the error does not say which map failed
+    // An indexing error does not say which of several maps failed.
     if (step === "Map" && definition!.Maps.length > 1) return [];
     const positions = indexingErrors.filter((f) => f.Action === step).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
     return [...new Map(positions.filter((p) => p !== null).map((p) => [p[0], toMarker(p)])).values()];

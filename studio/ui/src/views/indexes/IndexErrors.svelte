@@ -12,13 +12,13 @@
     index: string;
     Timestamp: string;
     Document: string | null;
-    Action: string;
+    Action: string; // the step that failed, such as "Map" or "Reduce"
     Error: string;
   }
 
   let errors = $state.raw<IndexingError[] | null>(null);
-  let failure = $state<unknown>(null);
-  const name = $derived(currentRoute.query.name ?? "");
+  let failure = $state<unknown>(null); // the error of the request that loads the indexing errors
+  const name = $derived(currentRoute.query.name ?? ""); // the index; empty for all indexes
 
   async function load() {
     try {

@@ -1,6 +1,6 @@
 <!--
-  Edits the rest of an index definition: the output collection, settings, and additional sources
-  with functions that the maps and the reduce call.
+  Edits the options of an index definition that apply to the whole index: the output collection,
+  settings, and additional sources with functions that the maps and the reduce call.
 -->
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
@@ -13,6 +13,7 @@
   let newSetting = $state("");
   let newSourceName = $state("");
 
+  // The names that the input for a new setting offers for completion. The user can type others.
   const SETTINGS = [
     "Indexing.MaxStepsForScript",
     "Indexing.IndexMissingFieldsAsNull",
@@ -21,6 +22,7 @@
     "Indexing.Analyzers.NGram.MaxGram",
   ];
 
+  // add adds an empty setting or additional source named key. An existing one keeps its value.
   function add(property: "Configuration" | "AdditionalSources", key: string) {
     if (key) definition[property] = { [key]: "", ...definition[property] };
   }

@@ -18,22 +18,26 @@
   import { parseRow, type Row } from "../query/run.svelte";
   import { indexQuery, type Definition } from "./indexes";
 
-  let { definition, onResult }: { definition: Definition; onResult: (failure: ApiError | null, failed: IndexingError[]) => void } =
+  // onResult is called after each run, with the error of the request, or null, and with the errors
+  // of the documents that could not be indexed.
+  let { definition, onResult }: { definition: Definition; onResult: (failure: ApiError | null, errors: IndexingError[]) => void } =
     $props();
 
   interface TestResult {
-    documents: number;
+    documents: number; // the number of documents that the test indexed
     truncated: boolean; // some documents or results were omitted
     mapResults: Row[];
-    reduceResults: Row[] | null;
-    queryResults: Row[] | null; // the results of the query
+    reduceResults: Row[] | null; // null if the index has no reduce
+    queryResults: Row[] | null; // null if the user entered no query condition
     errors: IndexingError[];
   }
 
   let result = $state.raw<TestResult | null>(null);
   let busy = $state(false);
-  const ids = $derived(currentRoute.query.docs ?? ""); // separated by spaces or commas
-  const condition = $derived(currentRoute.query.q ?? ""); // the part of the query after "from index"
+  // The IDs of the documents to test, separated by spaces or commas.
+  const ids = $derived(currentRoute.query.docs ?? "");
+  // The part of the query after "from index 'Name'", such as a where clause.
+  const condition = $derived(currentRoute.query.q ?? "");
   const name = $derived(definition.Name || "Test");
 
   const parseRows = (text: string | undefined) => (text && text !== "null" ? rawElements(text).map(parseRow) : null);
@@ -87,6 +91,8 @@
         ]
       : [],
   );
+  // If the URL names no tab, the second tab is shown if there is one: the reduce results, the query
+  // results or the errors.
   const tab = $derived(tabs.find((t) => t.key === currentRoute.query.test) ?? tabs[1] ?? tabs[0]);
 </script>
 

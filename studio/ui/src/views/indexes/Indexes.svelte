@@ -19,6 +19,8 @@
   let dialog = $state<"delete" | "reset" | "">("");
   const filter = $derived(currentRoute.query.filter ?? "");
   const visibleIndexes = $derived((indexes ?? []).filter((index) => index.Name.toLowerCase().includes(filter.toLowerCase())));
+  // visibleSelected holds the names of the indexes that are checked and match the filter. All
+  // actions apply to these, so a checked index that the filter hides is not affected.
   const visibleSelected = $derived(visibleIndexes.filter((index) => selected.includes(index.Name)).map((index) => index.Name));
 
   async function load() {
@@ -45,12 +47,14 @@
     };
   });
 
-  // forEachSelected runs an action on each selected index in turn.
+  // forEachSelected runs an action on each index of visibleSelected in turn, and then reloads the
+  // list.
   async function forEachSelected(action: (name: string) => Promise<unknown>) {
     for (const name of visibleSelected) await action(name);
     await load();
   }
 
+  // updateSelected changes the priority or the lock mode of the selected indexes, in one request.
   async function updateSelected(path: string, body: object) {
     try {
       await post(databasePath(currentRoute.database, path), { body: { IndexNames: visibleSelected, ...body } });
@@ -60,6 +64,8 @@
     }
   }
 
+  // runCommand posts to admin/indexes/<verb> for each selected index. verbLabel is the word for the
+  // command in an error message, such as "pause" for the verb "stop".
   const runCommand = (verb: string, verbLabel = verb) =>
     forEachSelected((name) => post(databasePath(currentRoute.database, `admin/indexes/${verb}`), { query: { name } })).catch((e) =>
       notifyError(e, `Couldn't ${verbLabel} the indexes`),

@@ -15,8 +15,10 @@
   let failure = $state<unknown>(null);
   const name = $derived(currentRoute.query.name ?? "");
   const field = $derived(currentRoute.query.field || fields[0] || "");
-  const from = $derived(currentRoute.query.from ?? "");
+  const from = $derived(currentRoute.query.from ?? ""); // the list starts after this term
 
+  // The fields that the user can choose from are collected from the first index entries, which a
+  // query with debug=entries returns instead of documents.
   $effect(() => {
     if (!name) return; // the user is navigating to another view
     const body = { Query: indexQuery(name), PageSize: 50 };
@@ -26,6 +28,8 @@
     );
   });
 
+  // loadMore fetches one page of the terms that follow the term after, and shows them appended to
+  // loadedTerms.
   async function loadMore(after: string, loadedTerms: string[], signal?: AbortSignal) {
     try {
       const query = { name, field, fromValue: after, pageSize: PAGE_SIZE };
@@ -38,8 +42,10 @@
     }
   }
 
-  // queryForTerm returns a query for the entries that have a term. Auto-indexes have fields such as
-  // search(Notes), which are queried through the collection.
+  // queryForTerm returns a query for the entries that have a term. An auto-index can have fields
+  // such as search(Notes) or exact(Name). For those, the query names the collection instead of the
+  // index. The collection is the second segment of the name of an auto-index, as in
+  // Auto/Orders/ByName, where "AllDocs" means all collections.
   function queryForTerm(term: string): string {
     const value = quoteRql(term);
     const [, method, innerField] = /^(search|exact)\((.+)\)$/.exec(field) ?? [];

@@ -6,6 +6,9 @@ import { currentDatabase } from "../../lib/state.svelte";
 export interface IndexStats {
   Name: string;
   Type: string; // a key of INDEX_TYPE_LABELS
+  // State is the condition of the index: "Idle" is an auto-index that has not been queried for a
+  // long time, and "Error" is an index that an error has stopped. Status says only whether indexing
+  // is running, so an index in the state "Error" has the status "Paused".
   State: "Normal" | "Disabled" | "Idle" | "Error";
   Status: "Running" | "Paused" | "Disabled";
   LockMode: "Unlock" | "LockedIgnore" | "LockedError";
@@ -16,6 +19,7 @@ export interface IndexStats {
   MappedPerSecondRate: number;
   LastIndexingTime: string | null;
   LastQueryingTime: string | null;
+  // For each collection that the index covers, the documents and tombstones still to index.
   Collections: Record<string, { DocumentLag: number; TombstoneLag: number }>;
   [property: string]: any;
 }
@@ -50,4 +54,5 @@ export function indexProgress(index: IndexStats): number {
   return total === 0 ? 1 : Math.max(0, 1 - pending / total);
 }
 
+// indexQuery returns the RQL query for everything in an index. Callers may append clauses.
 export const indexQuery = (name: string) => `from index ${quoteRql(name)}`;

@@ -1,4 +1,9 @@
-<!-- The live disk I/O of a database: one row per storage environment, on a shared timeline. -->
+<!--
+  The live disk I/O of a database: one row per storage environment, on a shared timeline. The tables
+  below the timeline show totals, the longest write stalls and the slowest operations. Clicking the
+  time of a stall or an operation centers the timeline on that entry, and makes the visible range
+  five times as long as the entry.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
   import Download from "@lucide/svelte/icons/download";
@@ -28,7 +33,9 @@
   const db = $derived(currentRoute.database || currentRoute.query.database || databaseNames[0] || "");
 
   let recording = $state.raw(new Recording());
-  let renderTick = $state(0); // incremented when the recording changes, which is not deeply reactive
+  // The recording is not deeply reactive, so this counter is incremented whenever it changes. Code
+  // that depends on the recording reads the counter with "void renderTick" to be run again.
+  let renderTick = $state(0);
   // an imported file, shown instead of live data
   let file = $state.raw<{ database: string; takenAt: string } | null>(null);
   let failure = $state<unknown>(null);
@@ -46,12 +53,14 @@
     untrack(reset);
   });
 
+  // A running timeline follows the live feed. A paused timeline keeps the events that it has; if it
+  // has none yet, the server's history is loaded once.
   $effect(() => {
     if (!db || file) return;
     if (timeline.paused) {
       if (untrack(() => recording.environments.length) > 0) return;
       const controller = new AbortController();
-      load(controller.signal).catch((event) => isAborted(event) || (failure = event));
+      load(controller.signal).catch((error) => isAborted(error) || (failure = error));
       return () => controller.abort();
     }
     const feed = openFeed(databasePath(db, "debug/io-metrics/live"), {
@@ -63,7 +72,8 @@
     return () => feed.close();
   });
 
-  // load fetches the server's history, for a link to a time in the past.
+  // load fetches the events that the server has kept. It is needed when the view is opened with a
+  // link to a time in the past: the timeline then starts paused, without the live feed.
   async function load(signal: AbortSignal) {
     const response = await send("GET", databasePath(db, "debug/io-metrics"), { query: { format: "file" }, signal });
     recording = parseRecording(await response.text()).recording;
@@ -85,6 +95,7 @@
   // tick.
   const visibleStats = $derived(computeStats(environments, timeline.paused ? timeline.span : untrack(() => timeline.span)));
   const rowHeight = (env: Environment) => (void renderTick, visibleTracks(env).length * LANE_HEIGHT);
+  // The number of events that the feed dropped because they came too fast.
   const lost = $derived(environments.reduce((sum, env) => sum + env.lost, 0));
 
   function exportFile() {
@@ -103,8 +114,8 @@
       timeline.recorded = true;
       renderTick++;
       timeline.showAll();
-    } catch (event) {
-      notifyError(event, selected.name);
+    } catch (error) {
+      notifyError(error, selected.name);
     }
   }
   type FileInputEvent = { currentTarget: HTMLInputElement };

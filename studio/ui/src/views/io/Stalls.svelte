@@ -12,13 +12,15 @@
 
   interface Stall {
     Start: string;
-    Duration: number;
-    Commands: number;
-    Size: number;
-    Cause: string;
-    Index?: string;
+    Duration: number; // in milliseconds
+    Commands: number; // the number of write requests that were committed together
+    Size: number; // the size of their documents, in bytes
+    Cause: string; // a key of CAUSES
+    Index?: string; // the index that was being written, if Cause is "Index"
   }
 
+  // show moves the timeline to a stall. start is in Unix milliseconds, and duration in
+  // milliseconds.
   let { db, show }: { db: string; show: (start: number, duration: number) => void } = $props();
 
   const CAUSES: Record<string, [name: string, explanation: string]> = {
@@ -34,7 +36,8 @@
     CPU: ["CPU", "The writes were running, or waiting for a CPU."],
   };
 
-  // the parent recreates this component for another database
+  // Only the initial value of db is needed, because the parent recreates this component when the
+  // database changes.
   const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => databasePath(db, "debug/perf-metrics")));
 </script>
 

@@ -1,5 +1,6 @@
-// Draws the timeline row of one storage environment, with one lane per track. Time runs to the
-// right, and the height of a bar shows the size of the write.
+// Draws the timeline row of one storage environment. The row has one lane, a horizontal strip, for
+// each track, which is a category of events (see TRACKS). Time runs to the right, and the height of
+// a bar shows the size of the write.
 
 import type { TimeRange } from "../../lib/timeline.svelte";
 import { endTime, TRACKS, eventTrack, type Environment, type Event, type Track } from "./recording";
@@ -12,10 +13,12 @@ const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", 
 // visibleTracks returns the tracks to draw for env.
 export const visibleTracks = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.hasOtherEvents);
 
+// laneAt returns the track whose lane is y pixels below the top of the row of env.
 export const laneAt = (env: Environment, y: number): Track | undefined => visibleTracks(env)[Math.floor(y / LANE_HEIGHT)];
 
-// barHeight returns the height of an event's bar, on a logarithmic scale from 4 KiB to 64 MiB. A
-// sync writes no bytes itself, and gets the full height.
+// barHeight returns the height of an event's bar in pixels. The scale is logarithmic, from 5 pixels
+// at 4 KiB to the full height at 64 MiB, which is 14 doublings more. An event that writes no bytes
+// itself, such as a sync, gets the full height.
 function barHeight(e: Event): number {
   const max = LANE_HEIGHT - GAP;
   if (e.size === 0) return max;
@@ -31,10 +34,11 @@ export function* visibleEvents(env: Environment, { from, to }: TimeRange): Gener
   }
 }
 
+// draw paints the events of env that overlap span. color resolves the name of a CSS variable.
 export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRange, color: (colorName: string) => string) {
   const context = canvas.getContext("2d")!;
   const { width } = canvas;
-  const ratio = canvas.height / (visibleTracks(env).length * LANE_HEIGHT);
+  const pixelRatio = canvas.height / (visibleTracks(env).length * LANE_HEIGHT);
   const scale = width / (span.to - span.from);
   const pixelRange = (start: number, endMs: number) => {
     const first = Math.max(0, Math.floor((start - span.from) * scale));
@@ -42,7 +46,10 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRang
   };
   context.clearRect(0, 0, width, canvas.height);
 
-  // If several events share a pixel column, the tallest one wins.
+  // Each lane has three arrays with one element per pixel column. bars holds the height of the
+  // tallest event in the column. backdrop holds the height of a translucent band behind the bars,
+  // which marks a whole flush or an operation that is still running. failed is 1 where an event
+  // failed, and is drawn as a red mark 4 pixels high.
   const pixels = Object.fromEntries(
     visibleTracks(env).map((track) => [
       track,
@@ -68,12 +75,13 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRang
   visibleTracks(env).forEach((track, i) => {
     const { bars, backdrop, failed } = pixels[track]!;
     const bottom = (i + 1) * LANE_HEIGHT;
+    // paint draws one rectangle for each run of columns that have the same height.
     const paint = (heights: Uint8Array, colorName: string, alpha: number) => {
       context.globalAlpha = alpha;
       context.fillStyle = color(colorName);
       for (let x = 0, next = 1; x < width; x = next, next++) {
         while (next < width && heights[next] === heights[x]) next++;
-        if (heights[x]) context.fillRect(x, (bottom - heights[x]!) * ratio, next - x, heights[x]! * ratio);
+        if (heights[x]) context.fillRect(x, (bottom - heights[x]!) * pixelRatio, next - x, heights[x]! * pixelRatio);
       }
     };
     paint(backdrop, COLORS[track], 0.35);

@@ -1,12 +1,12 @@
 // The disk operations of a database's storage environments, read from a live feed or a file.
-// docs/format/iometrics.md describes both formats.
+// docs/format/iometrics.md describes the file, and the events, which are the same in both.
 
 import { parseTimestamp } from "../../lib/format";
 
 const HISTORY_MAX = 100_000; // events kept across all environments, roughly ten megabytes
 
 export interface Event {
-  sequence: number;
+  sequence: number; // numbers the events of an environment, from 1 each time it is opened
   type: string; // a key of EVENT_TYPES
   file: string;
   start: number; // in Unix milliseconds, with a fraction
@@ -23,9 +23,11 @@ export interface Environment {
   lost: number;
   events: Event[]; // sorted by end time
   hasOtherEvents: boolean; // some events belong to the track "other"
+  // The operations that are still in progress.
   running: Pick<Event, "type" | "file" | "start" | "size">[];
 }
 
+// A track is a category of events that are drawn in the same lane of the timeline.
 export const TRACKS = ["journal", "flush", "sync", "other"] as const;
 export type Track = (typeof TRACKS)[number];
 
@@ -45,8 +47,8 @@ export const eventTrack = (type: string): Track => EVENT_TYPES[type]?.track ?? "
 export const environmentTitle = (env: Environment) => (env.type === "Documents" ? "Documents" : env.name);
 export const endTime = (e: Event) => e.start + e.duration;
 
-// isComposite reports whether an event contains other events, as a Flush contains its writes. The
-// statistics skip such events.
+// isComposite reports whether an event of this type spans other events, as a Flush spans its
+// writes. The list of the slowest operations skips such events.
 export const isComposite = (type: string) => type === "Flush" || type === "Recovery";
 
 // formatTimestamp converts Unix milliseconds back to a timestamp with microseconds.
@@ -70,13 +72,18 @@ function pushEvent(env: Environment, e: Event) {
   env.hasOtherEvents ||= eventTrack(e.type) === "other";
 }
 
-// appendEvents appends events to env. lost is the number of events that were dropped just before
-// them.
+// appendEvents appends events, which must not be empty, to env. lost is the number of events that
+// the server reports as dropped just before them.
+//
+// After a reconnect, the feed starts again at the oldest event that the server has kept. The
+// overlapping events of env are then replaced. lost may then also count events that env already
+// has, so only the actual gap in the sequence numbers is added to env.lost.
 function appendEvents(env: Environment, events: Event[], lost: number) {
   const first = events[0]!;
   if (first.sequence <= (env.events.at(-1)?.sequence ?? 0)) {
     env.events = env.events.filter((e) => endTime(e) < endTime(first));
-    // the environment was reopened or recreated
+    // If an earlier event still has such a high number, the numbering has restarted, because the
+    // environment was reopened or recreated.
     if ((env.events.at(-1)?.sequence ?? 0) >= first.sequence) env.events = [];
   }
   const last = env.events.at(-1);
@@ -96,12 +103,15 @@ export class Recording {
       for (const e of payload.Events) events.push(parseEvent(e, events.at(-1) ?? env.events.at(-1)));
       if (events.length > 0) appendEvents(env, events, payload.Lost);
     }
+    // Each environment gets an equal share of HISTORY_MAX. It may exceed its share by 10%, so that
+    // old events are not removed for every message.
     const max = Math.floor(HISTORY_MAX / Math.max(1, this.environments.length));
     for (const env of this.environments) {
       if (env.events.length > max * 1.1) env.events.splice(0, env.events.length - max);
     }
   }
 
+  // #environment returns the environment with this name and type, and adds it if it is new.
   #environment({ Name, Type, Path = "" }: any): Environment {
     let env = this.environments.find((e) => e.name === Name && e.type === Type);
     if (!env) {
@@ -147,7 +157,7 @@ export function parseRecording(text: string): { recording: Recording; database: 
   if (header?.Format !== "rookery-io-metrics") throw new Error("This is not an I/O recording. Use Export in this view to create one.");
   if (header.Version !== 1) throw new Error("This file was created by a newer version of Rookery.");
   const recording = new Recording();
-  let ended = false;
+  let hasEndLine = false;
   let env: Environment | undefined;
   lines.slice(1).forEach((line, i) => {
     try {
@@ -164,11 +174,12 @@ export function parseRecording(text: string): { recording: Recording; database: 
         };
         recording.environments.push(env);
       } else if (payload.Sequence !== undefined) pushEvent(env!, parseEvent(payload, env!.events.at(-1)));
-      else ended = payload.Events !== undefined;
+      else hasEndLine = payload.Events !== undefined;
     } catch {
+      // An invalid last line means that the file was truncated, which is reported below.
       if (i < lines.length - 2) throw new Error(`Line ${i + 2} of the file is damaged.`);
     }
   });
-  if (!ended) throw new Error("The file is incomplete.");
+  if (!hasEndLine) throw new Error("The file is incomplete.");
   return { recording, database: header.Database, takenAt: header.Taken };
 }

@@ -6,15 +6,17 @@ import { isComposite, eventTrack, type Environment, type Event } from "./recordi
 
 const SLOWEST_COUNT = 10;
 
+// COUNTED_TYPES lists the event types for which totals are computed, each with its column title.
 export const COUNTED_TYPES = { JournalWrite: "Journal writes", DataWrite: "Data writes", Sync: "Syncs" } as const;
 type CountedType = keyof typeof COUNTED_TYPES;
 
+// Sum holds the totals of the events of one type in one environment.
 export interface Sum {
   count: number;
-  failed: number;
-  size: number;
-  time: number; // in milliseconds
-  longest: number;
+  failed: number; // how many of the events failed
+  size: number; // in bytes
+  time: number; // the total duration, in milliseconds
+  longest: number; // the longest duration, in milliseconds
 }
 
 export interface IoStats {

@@ -7,6 +7,7 @@
   import { get, errorMessage, post } from "../../lib/api";
   import { link } from "../../lib/router.svelte";
 
+  // The API calls the log level "mode". MODES maps each mode to the label that users see.
   const MODES: Record<string, string> = { None: "Errors", Operations: "Warnings and errors", Information: "Everything" };
 
   let currentMode = $state("");
@@ -19,7 +20,8 @@
     try {
       ({ CurrentMode: currentMode, Mode: configuredMode } = await get("admin/logs/configuration"));
     } catch {
-      currentMode = ""; // a user who cannot read the level cannot change it either
+      // This hides the button: a user who cannot read the level cannot change it either.
+      currentMode = "";
     }
   }
   void load();

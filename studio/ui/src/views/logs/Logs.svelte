@@ -15,7 +15,7 @@
   import LogLevel from "./LogLevel.svelte";
 
   const HISTORY_MAX = 10_000; // in lines
-  const LEVEL_ORDER = Object.keys(LEVELS);
+  const LEVEL_ORDER = Object.keys(LEVELS); // from the least to the most severe
   const columns: Column[] = [
     { key: "time", title: "Time", width: 204 },
     { key: "level", title: "Level", width: 98 },
@@ -23,6 +23,7 @@
   ];
 
   const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
+  // The lowest level to show, as an index into LEVEL_ORDER.
   const minLevel = $derived(Math.max(0, LEVEL_ORDER.indexOf(currentRoute.query.level ?? "")));
   const onlyThisDatabase = $derived(currentRoute.database !== "" && currentRoute.query.own !== undefined);
 
@@ -34,9 +35,10 @@
   const tail = new Tail<Line>(HISTORY_MAX, matches);
   let paused = $state(false);
   let connected = $state(true);
-  let lost = $state(0);
+  let lost = $state(0); // the number of lines that the feed skipped to keep up
   let openLine = $state.raw<Line | null>(null);
 
+  // Filter the buffered lines again whenever one of the criteria of matches changes.
   $effect(() => {
     void [filter, minLevel, onlyThisDatabase];
     tail.refresh();

@@ -3,9 +3,12 @@
 export interface Line {
   At: string;
   Level: string;
-  Text: string; // time=… level=WARN msg="index waits" db=Shop err="…"
+  // The whole line as key=value pairs, such as: time=… level=WARN msg="index waits" db=Shop err="…"
+  Text: string;
 }
 
+// LEVELS lists the log levels from the least to the most severe. kind is the CSS class that colors
+// the label of a level.
 export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }> = {
   INFO: { name: "Info", kind: "" },
   WARN: { name: "Warning", kind: "warn" },
@@ -14,7 +17,8 @@ export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }>
 
 const ESCAPES: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
 
-// unquote decodes a Go quoted string. A long, truncated line may lack the closing quote.
+// unquote decodes a Go quoted string, and returns a value without quotes unchanged. The closing
+// quote may be missing, because the server truncates long lines.
 const unquote = (value: string): string =>
   value[0] !== '"'
     ? value

@@ -9,6 +9,8 @@
   import { loadContents, groupPages, loadTokens, type Page } from "./pages";
 
   let pages = $state.raw<Page[]>([]);
+  // loadedPage is the parsed content that is displayed. It is still the previous page while the
+  // page named in the URL is loading.
   let loadedPage = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof loadTokens>> }>();
   let failure = $state<unknown>(null);
   let search = $state("");
@@ -35,6 +37,8 @@
     );
   });
 
+  // scrollToAnchor closes the page list on a phone, and scrolls to the heading that the URL
+  // parameter "at" names, or else to the top of the page. It moves the keyboard focus there too.
   async function scrollToAnchor() {
     const { at } = currentRoute.query;
     showList = false;

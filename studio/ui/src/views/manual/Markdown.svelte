@@ -9,12 +9,16 @@
   import { manualLink } from "../../lib/manual";
   import type { Heading } from "./pages";
 
+  // path is the path of the page in the manual, against which its relative links are resolved. A
+  // link that leads neither into the manual nor to the web refers to a source file, which the
+  // Studio cannot open, so it is rendered as text with a tooltip.
   let { tokens, path }: { tokens: Token[]; path: string } = $props();
 
   const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', nbsp: "\u00a0" };
   const decodeEntities = (text: string) => text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name]!);
 
-  // The binary contains no images, and HTML comments are meant for authors, so both are omitted.
+  // isOmitted reports whether a token is only images or only HTML comments. The server's binary
+  // does not embed the images of the manual, and the comments are meant for authors.
   const isOmitted = (token: MarkedToken) =>
     (token.type === "paragraph" && token.tokens.every((part) => part.type === "image")) ||
     (token.type === "html" && !withoutComments(token.text).trim());
@@ -25,7 +29,7 @@
   {#each list as MarkedToken[] as token}{#if !isOmitted(token)}{@render renderToken(token)}{/if}{/each}
 {/snippet}
 
-{#snippet anchor({ href, tokens }: Tokens.Link)}
+{#snippet renderLink({ href, tokens }: Tokens.Link)}
   {@const manualUrl = manualLink(href, path)}
   {#if manualUrl}<a href={manualUrl}>{@render renderTokens(tokens)}</a>
   {:else if /^https?:\/\//.test(href)}<a {href} target="_blank" rel="noreferrer">{@render renderTokens(tokens)}</a>
@@ -49,7 +53,7 @@
   {#if token.type === "text"}{#if token.tokens}{@render renderTokens(token.tokens)}{:else}{decodeEntities(token.text)}{/if}
   {:else if token.type === "codespan"}<code>{token.text}</code>
   {:else if token.type === "paragraph"}<p>{@render renderTokens(token.tokens)}</p>
-  {:else if token.type === "link"}{@render anchor(token)}
+  {:else if token.type === "link"}{@render renderLink(token)}
   {:else if token.type === "heading"}
     <!-- Headings move down one level, because the view's title is the h1. -->
     <svelte:element this={`h${Math.min(token.depth + 1, 6)}`} data-anchor={(token as Heading).anchor} tabindex="-1">

@@ -7,7 +7,7 @@ import { headingAnchors } from "../../lib/manual";
 export interface Page {
   path: string;
   title: string;
-  sections: { title: string; anchor: string }[];
+  sections: { title: string; anchor: string }[]; // the headings after the title
 }
 
 export type Heading = Tokens.Heading & { anchor?: string };
@@ -19,6 +19,7 @@ async function fetchFile(name: string): Promise<string> {
   return response.text();
 }
 
+// loadContents returns the table of contents: every page with its headings, but without its text.
 export async function loadContents(): Promise<Page[]> {
   const list: { Path: string; Headings: string[] }[] = JSON.parse(await fetchFile("contents.json"));
   return list.map(({ Path, Headings }) => {
@@ -28,6 +29,7 @@ export async function loadContents(): Promise<Page[]> {
   });
 }
 
+// loadTokens fetches a page and parses its Markdown. It adds an anchor to each heading token.
 export async function loadTokens({ path }: Page): Promise<Token[]> {
   const tokens = Lexer.lex(await fetchFile(path));
   const headings = tokens.filter((t): t is Heading => t.type === "heading");
@@ -35,7 +37,8 @@ export async function loadTokens({ path }: Page): Promise<Token[]> {
   return tokens;
 }
 
-// GROUPS are the sections of the page list. A page belongs to a group by its path prefix.
+// GROUPS lists the groups of the page list. A page belongs to the group whose prefix its path has,
+// and otherwise to "Reference". open means that the group is initially expanded.
 const GROUPS = [
   { title: "Studio", prefix: "studio", open: true },
   { title: "Guides", prefix: "guides/", open: true },
@@ -44,8 +47,9 @@ const GROUPS = [
   { title: "Design decisions", prefix: "adr/", open: false },
 ];
 
-// groupPages returns, by group, the pages whose title or headings contain all search words, each
-// with its matching headings.
+// groupPages returns the pages that match search, by group. A page matches if all search words
+// occur in its title, or in its title and one heading together. In the second case, its sections
+// are the headings that match; otherwise it is returned without sections.
 export function groupPages(pages: Page[], search: string) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const matchesSearch = (text: string) => words.every((word) => text.toLowerCase().includes(word));

@@ -1,4 +1,8 @@
-<!-- Shows how the results of a map-reduce index are computed, for all documents or for one. -->
+<!--
+  Shows how the results of a map-reduce index are computed, for all documents or for one. The left
+  half lists reduce results, and the right half shows the reduce tree of the selected result.
+  tree-paths.ts explains the tree and its paths.
+-->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { isAborted } from "../../lib/api";
@@ -11,16 +15,20 @@
   import { loadTreePaths, type TreePath, type TreePaths } from "./tree-paths";
 
   let results = $state.raw<TreePaths | null>(null); // the results that the user can choose from
-  let expandedPath = $state.raw<TreePath | null>(null); // the path that the user has expanded
+  // The path of the selected result, from its root down to the item that the user has expanded.
+  let expandedPath = $state.raw<TreePath | null>(null);
   let failure = $state<unknown>(null);
 
   const indexNames = $derived((currentDatabase.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
   const name = $derived(currentRoute.query.name || indexNames[0] || "");
   const documentId = $derived(currentRoute.query.docId ?? "");
+  // through is the number of the tree item that the user has expanded (see Item), or "" if none.
   const through = $derived(currentRoute.query.through ?? "");
+  // The reduce key of the selected result, as a JSON array.
   const key = $derived(currentRoute.query.key || results?.list[0]?.key || "");
   const selected = $derived(results?.list.find((path) => path.key === key));
-  // When a document is given, its paths are already included in the results.
+  // tree is the path to draw. When the user has entered a document ID, results already holds the
+  // full path to that document, so expandedPath is needed only once the user expands an item.
   const tree = $derived(documentId && !through && selected ? selected : expandedPath);
 
   // fetchPaths fetches tree paths and returns a function that aborts the request. The effects below
@@ -49,6 +57,8 @@
     rawElements(result.key)
       .map((part) => abbreviate(part, 60))
       .join(", ") || "(empty key)";
+  // describeValues lists the fields of a reduce result with their values. It omits those whose
+  // value is part of the reduce key, which formatKey already shows.
   const describeValues = (result: TreePath) => {
     const parts = new Set(rawElements(result.key));
     return [...(result.result ?? new Map<string, string>())]

@@ -1,6 +1,7 @@
 <!--
-  The tree of partial results below one reduce result, drawn from left to right. An expanded item
-  fans out into the map results or partial results that it combines.
+  The tree of partial results below one reduce result, drawn from left to right. Each node of the
+  path is a table, and its items are the rows. An expanded item fans out into the next table, which
+  holds the map results or partial results that the item combines.
 -->
 <script lang="ts">
   import { formatCount, pluralize } from "../../lib/format";
@@ -8,6 +9,7 @@
   import { link } from "../../lib/router.svelte";
   import type { Node, TreePath } from "./tree-paths";
 
+  // documentId is the document to highlight, or "". open expands the item with the given number.
   let { tree, documentId, open }: { tree: TreePath; documentId: string; open: (number: number) => void } = $props();
 
   const ROW_HEIGHT = 28; // in pixels
@@ -15,7 +17,9 @@
   const HEADER_HEIGHT = CAPTION_HEIGHT + ROW_HEIGHT;
   const COLUMN_GAP = 56;
 
-  // The fields of the reduce key have the result's value in every row, so they are hidden.
+  // keyFields holds the fields that are hidden because every row has the same value in them as the
+  // reduce result. This is how the fields of the reduce key are recognized, but any other field
+  // with that property is hidden too.
   const keyFields = $derived(
     new Set(
       [...(tree.result ?? new Map())]
@@ -28,7 +32,8 @@
 
   const nodeHeight = (node: Node) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
 
-  // tops places each node next to the item that it produces, as far as the space above allows.
+  // tops holds the vertical offset of each node's table, in pixels. A table is centered on the
+  // expanded item of the previous table, but never starts above the top of the tree.
   const tops = $derived.by(() => {
     const list = [0];
     for (const node of tree.nodes.slice(0, -1)) {
@@ -38,6 +43,8 @@
     return list;
   });
 
+  // connectorPoints returns the corners of the SVG polygon that widens from the expanded item of
+  // node i to the whole table of the next node.
   function connectorPoints(i: number): string {
     const from = tops[i]! + HEADER_HEIGHT + tree.nodes[i]!.expanded * ROW_HEIGHT;
     const next = tops[i + 1]!;

@@ -1,14 +1,19 @@
 // Loads paths through the reduce tree, which leads from a reduce result down to the map results of
-// documents.
+// documents. Each reduce result has its own tree. A node of the tree is a list of items. At level
+// 0, the items are map results. At higher levels, each item is a partial result: the reduce of one
+// child node. A path consists of the root and, below each node, the child of its expanded item.
 
 import { databasePath, send } from "../../lib/api";
 import { rawElements, isNested, rawProperties } from "../../lib/json";
 
 export interface Item {
-  number: number; // pass this as "through" to expand the item
-  document: string; // the document that produced this map result; "" for a partial result
+  number: number; // pass this as the parameter "through" of loadTreePaths to expand the item
+  // The ID of the document that produced this map result; "" for a partial result, or if the ID was
+  // too costly for the server to find.
+  document: string;
   rows: number; // the number of map results below the item; 0 if there are too many to count
-  values: Map<string, string>; // raw JSON values; empty if the reduce failed
+  // Raw JSON values by field name; empty if the reduce failed or the item is too large to show.
+  values: Map<string, string>;
 }
 
 export interface Node {
@@ -21,13 +26,15 @@ export interface TreePath {
   key: string; // the reduce key, as the JSON that the server expects
   // null if the reduce failed, or its result is too large to show
   result: Map<string, string> | null;
-  row: Map<string, string> | null; // the map result of the requested document
+  // The map result of the requested document; null if no document was requested.
+  row: Map<string, string> | null;
+  // From the root down; empty in a list of first results, and for an index that stores only totals.
   nodes: Node[];
 }
 
 export interface TreePaths {
-  results: number;
-  documents: number;
+  results: number; // the number of reduce results in the whole index
+  documents: number; // the number of documents that contribute to them
   list: TreePath[];
 }
 
@@ -58,8 +65,10 @@ function parseTreePath(text: string): TreePath {
   };
 }
 
-// loadTreePaths fetches the paths of a document (docId), the path to one result (key, and
-// optionally through), or else the first results.
+// loadTreePaths fetches paths of the index query.name. With query.docId, it returns the path to
+// that document in each result that the document contributes to. With query.key, it returns the
+// path of that one result, which leads through the item query.through or else ends at the root.
+// With neither, it returns the first results.
 export async function loadTreePaths(database: string, query: Record<string, string>, signal: AbortSignal): Promise<TreePaths> {
   const response = rawProperties(await (await send("GET", databasePath(database, "indexes/map-reduce"), { query, signal })).text());
   return {

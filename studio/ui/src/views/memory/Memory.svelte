@@ -31,21 +31,26 @@
   // Sample holds the state of the server process at one point in time.
   interface Sample {
     at: number; // in Unix seconds
-    resident: number;
-    available: number;
-    heap: number;
+    resident: number; // the physical memory that the process uses, in bytes
+    available: number; // the memory that is still available, in bytes
+    heap: number; // the size of the Go heap, in bytes
     goroutines: number;
     collections: number; // garbage collections since the process started
     paused: number; // total GC pause since the process started, in milliseconds
-    process: number | null; // process and machine are fractions of all CPUs, from 0 to 1
-    machine: number | null;
+    // The CPU usage of the process, as a fraction of all CPUs; null if unknown.
+    process: number | null;
+    machine: number | null; // the same for the whole machine
   }
 
+  // Part is one use of the process's memory, such as the heap. Name is a key of PART_LABELS.
   interface Part {
     Name: string;
     Bytes: number;
   }
 
+  // Details is the response of admin/debug/memory/stats. All its numbers are in bytes, including
+  // PagesHeld (old pages retained for open transactions) and PagesUnflushed. Severity is the level
+  // of memory pressure, and Changes lists the times at which that level changed.
   interface Details {
     Resident: number;
     Limit: { Bytes: number; Source: string };
@@ -59,7 +64,7 @@
   const HISTORY_SECONDS = 1800; // how long samples are kept
   const SAMPLE_SECONDS = 1; // the minimum time between two samples
   const POLL_MS = 5000; // polling interval for the details
-  const FILES_MAX = 10;
+  const FILES_MAX = 10; // how many data files are listed
   const RANGE_MINUTES = [1, 5, 15, 30];
 
   const PART_LABELS: Record<string, string> = {
@@ -82,6 +87,8 @@
   const latest = $derived(samples.at(-1));
   const visibleSamples = $derived(samples.filter((m) => m.at >= (latest?.at ?? 0) - minutes * 60));
 
+  // toSample converts a history entry or a feed message. The feed reports Resident and Available in
+  // a separate object, memory; a history entry has them itself, and is passed as both arguments.
   const toSample = (m: any, memory: any): Sample => ({
     at: parseTimestamp(m.Time) / 1000,
     resident: memory.Resident,

@@ -1,6 +1,6 @@
 <!--
-  Lists the long-running operations of the database and the server that are running or ended in the
-  last hour.
+  Lists the operations, such as imports and patches, of the current database and of the server. It
+  shows those in progress and those that ended in the last hour.
 -->
 <script lang="ts">
   import OperationStatus from "../../components/OperationStatus.svelte";
@@ -11,7 +11,7 @@
   import { session } from "../../lib/session.svelte";
   import TransferReportView from "../transfer/TransferReportView.svelte";
 
-  const POLL_MS = 1000; // other clients can start operations too
+  const POLL_MS = 1000; // The view polls, because other clients can start operations too.
   const VISIBLE_MAX = 100;
 
   const states = [
@@ -35,6 +35,8 @@
     return () => clearInterval(timer);
   });
 
+  // operationReport returns the result of an operation, or its progress if it has no result yet. A
+  // report with the property Items comes from an import or an export, and has its own component.
   const operationReport = (operation: Operation) => operation.State.Result ?? operation.State.Progress;
   const operationKey = (operation: Operation) => `${operation.database}/${operation.Id}`;
 </script>

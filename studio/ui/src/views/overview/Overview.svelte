@@ -28,14 +28,16 @@
   interface Index {
     Name: string;
     Stale: boolean;
-    Errors: number;
-    Waiting: number;
-    Failure: string;
+    Errors: number; // the number of indexing errors
+    Waiting: number; // the number of documents and tombstones still to index
+    Failure: string; // the error that stopped the index; empty if there is none
   }
 
-  const SAMPLE_MS = 500;
+  const SAMPLE_MS = 500; // the time between two samples that startClock triggers
 
   let samples = $state.raw<Sample[]>([]);
+  // progress is the last message of the database's feed. Indexed counts the documents that all
+  // indexes have processed since the database was loaded.
   let progress = $state.raw<{ CountOfDocuments: number; LastEtag: number; Indexed: number; WritesQueued: number; Indexes: Index[] } | null>(
     null,
   );
@@ -43,7 +45,7 @@
   let hints = $state.raw<{ Title: string; Message: string }[]>([]);
   let failure = $state<unknown>(null);
 
-  const isOperator = $derived(may("operator")); // other users cannot read server-wide metrics
+  const isOperator = $derived(may("operator")); // Only operators can read server-wide metrics.
 
   $effect(() => {
     const db = currentRoute.database;
@@ -61,7 +63,9 @@
       };
       samples = appendSamples(samples, [sample]);
     }
-    // This feed sends a message twice per second even when idle, so it serves as the clock.
+    // The charts need a sample at regular intervals, but databaseFeed sends a message only when
+    // something changes. The server-wide feed sends one twice per second even when idle, so each of
+    // its messages triggers a sample. For users who may not read that feed, a timer does.
     const clockFeed = isOperator
       ? openFeed("admin/stats/live", {
           onMessage(payload) {
@@ -89,8 +93,9 @@
     };
   });
 
-  // startClock replaces the server-wide feed as the clock. The Date header of a response gives the
-  // server's time to the second.
+  // startClock calls tick every SAMPLE_MS with the server's time in Unix milliseconds, until it is
+  // closed. It estimates that time from the Date header of one response, which is exact to the
+  // second.
   function startClock(tick: (time: number) => void) {
     let clockOffset: number | undefined;
     send("GET", "build/version").then(

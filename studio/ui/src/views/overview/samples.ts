@@ -8,25 +8,29 @@ import { loadTrafficHistory, type TrafficHistory } from "../../lib/traffic";
 export interface Sample {
   at: number; // in Unix seconds
   requests: number | null; // per second, for the whole server
-  failed: number | null;
+  failed: number | null; // the requests per second that failed with a server error
   etag: number; // increases with each write
   indexed: number; // documents indexed since the database was loaded
-  size: number; // in bytes
+  size: number; // the size of the database on disk, in bytes
 }
 
 const HISTORY_SECONDS = 300; // how long samples are kept
 const HISTORY_STEP_SECONDS = 5; // the time between two samples in the server's history
-// Rates are averaged over at least this long, because the feeds are not synchronized.
+// Rates are averaged over at least this long. A sample takes its time and its counters from two
+// feeds that are not synchronized (see Overview.svelte), so the rate between two adjacent samples
+// would be erratic.
 const RATE_WINDOW_SECONDS = 2;
 
-// appendSamples appends newer samples, and drops the samples that are too old.
+// appendSamples returns older followed by newer. It drops the samples of older that overlap newer,
+// and all samples from more than HISTORY_SECONDS before the last one.
 export function appendSamples(older: Sample[], newer: Sample[]): Sample[] {
   const all = [...older.filter((sample) => sample.at < (newer[0]?.at ?? Infinity)), ...newer];
   return all.filter((sample) => sample.at >= all.at(-1)!.at - HISTORY_SECONDS);
 }
 
-// requestRates returns a function that gives the requests per second just before a time. It counts
-// only requests with a status of at least minStatus.
+// requestRates returns a function that gives the average requests per second in the
+// HISTORY_STEP_SECONDS before a time, or null if traffic does not cover them. It counts only
+// requests with an HTTP status of at least minStatus.
 function requestRates(traffic: TrafficHistory | null, minStatus: number): (at: number) => number | null {
   if (!traffic) return () => null;
   const counts = new Map<number, number>();

@@ -28,22 +28,27 @@
     currentRoute.query.q ? withUpdateClause(currentRoute.query.q) : (recentQueries("patches", currentRoute.database)[0]?.text ?? EXAMPLE),
   );
   let parameters = $state(currentRoute.query.p ?? ""); // JSON text
+  // The document to test on; empty for the first match.
   let id = $state(currentRoute.query.id ?? "");
   let showParameters = $state(currentRoute.query.p !== undefined); // the editor for parameters is visible
   let showHistory = $state(false); // the dialog with saved and recent patches is open
 
   let busy = $state(false);
+  // The error of the last test, and the patch text that caused it.
   let failure = $state.raw<{ text: string; error: unknown } | null>(null);
   let testResult = $state.raw<PatchTest | null>(null);
+  // While the dialog that confirms the run is open, the result of the test that preceded it.
   let confirming = $state.raw<PatchTest | null>(null);
   let controller: AbortController | undefined;
 
-  const runningOperation = $derived(
+  // startedOperation is the patch operation whose ID is in the URL, whether or not it has ended.
+  const startedOperation = $derived(
     operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
   );
 
-  // runTest tests the patch on one document. It also runs before patching all documents, because a
-  // script that fails here would fail partway through.
+  // runTest tests the patch on one document, or on the first match if documentId is empty. It
+  // returns null if the test failed or was aborted. The test also precedes every run on all
+  // documents, because a script that fails here would fail partway through that run.
   async function runTest(documentId: string): Promise<PatchTest | null> {
     controller?.abort();
     const { signal } = (controller = new AbortController());
@@ -55,6 +60,7 @@
       return await testPatch(currentRoute.database, testedText, parameters, documentId, signal);
     } catch (e) {
       if (isAborted(e)) return null;
+      // An error that is not a server response usually means that the parameters are invalid JSON.
       if (!(e instanceof ApiError)) showParameters = true;
       failure = { text: testedText, error: e };
       testResult = null;
@@ -70,11 +76,15 @@
     if (result) testResult = result;
   }
 
+  // fix returns the click handler that applies the suggestion of a hint and tests again, or
+  // undefined if the suggestion cannot be applied.
   function fix(hint: Hint) {
     const fixed = applyHint(text, hint);
     return fixed === undefined ? undefined : () => ((text = fixed), test());
   }
 
+  // confirmRun tests the patch, and then asks the user to confirm the run on all documents. If no
+  // document matches, it shows the test result instead.
   async function confirmRun() {
     const result = await runTest("");
     if (result?.total === 0) testResult = result;
@@ -107,10 +117,10 @@
   />
   {#if failure}<ErrorMessage error={failure.error} />{/if}
   <Hints hints={testResult?.hints ?? []} {fix} />
-  {#if runningOperation}<div class="running"><OperationStatus operation={runningOperation} /></div>{/if}
+  {#if startedOperation}<div class="running"><OperationStatus operation={startedOperation} /></div>{/if}
   {#if testResult}
     <PatchTestResult result={testResult} />
-  {:else if !failure && !runningOperation}
+  {:else if !failure && !startedOperation}
     <p class="hint soft">Test previews the patch on one document without saving anything.</p>
   {/if}
 </div>

@@ -11,6 +11,7 @@
 
   let { result }: { result: PatchTest } = $props();
 
+  // Labels for the script functions that write other documents. The rest are shown by name.
   const verbs: Record<string, string> = { put: "Stores", del: "Deletes" };
 </script>
 

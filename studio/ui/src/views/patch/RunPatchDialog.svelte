@@ -9,6 +9,8 @@
   import { queryRequestBody } from "../../lib/rql";
   import type { PatchTest } from "./patch";
 
+  // text is the patch, and parameters holds its query parameters as JSON. onStart receives the ID
+  // of the operation that the server has started.
   let {
     testResult,
     text,

@@ -5,6 +5,7 @@ import { rawElements, formatJson, rawProperties, rawObject, displayValue } from 
 import { queryRequestBody } from "../../lib/rql";
 import type { Hint } from "../query/hints";
 
+// Action is a call of a script function that writes something other than the tested document.
 export interface Action {
   name: string; // for example "put"
   arguments: string[]; // raw JSON values
@@ -15,10 +16,10 @@ export interface PatchTest {
   isStale: boolean; // the index is stale, so total may be too low
   hints: Hint[];
   id: string; // the ID of the tested document, or "" if none matched
-  status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist";
+  status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist"; // "" if no document was tested
   before: string; // the document's JSON, or "" if it does not exist
-  after: string;
-  output: string[];
+  after: string; // the JSON after the patch, or "" if the server returned none
+  output: string[]; // the lines that the script logged
   actions: Action[]; // the script's writes other than to the tested document
 }
 

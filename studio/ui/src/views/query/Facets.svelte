@@ -2,9 +2,12 @@
 <script lang="ts">
   import { formatCount } from "../../lib/format";
 
+  // Value is one row of a facet. A facet that aggregates several fields has one row for each
+  // combination of Range and field.
   interface Value {
-    Name: string | null; // the field that is aggregated
-    Range: string;
+    // The aggregated field, or its alias; null if the facet has no aggregations.
+    Name: string | null;
+    Range: string; // the term, or the range, whose documents are counted
     Count: number;
     Sum: number | null;
     Min: number | null;

@@ -5,8 +5,10 @@
 <script lang="ts">
   import { link } from "../../lib/router.svelte";
 
+  // highlightings holds the fragments by field name, and then by document ID.
   let { highlightings }: { highlightings: Record<string, Record<string, string[]>> } = $props();
 
+  // By default, the server wraps each match in a <b> element.
   const HIGHLIGHT = /<b[^>]*>([\s\S]*?)<\/b>/g;
 
   // splitFragment splits a fragment at its highlights. The pieces at odd indexes are the matches.

@@ -1,6 +1,6 @@
 <!--
-  Lists the names in a query that the database does not have, each with a button that applies the
-  closest existing name.
+  Lists the hints for a query. A hint reports that the query names a collection or a field that the
+  database does not have. If a similar name exists, a button puts it into the query.
 -->
 <script lang="ts">
   import type { Hint } from "./hints";

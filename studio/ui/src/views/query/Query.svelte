@@ -29,6 +29,7 @@
   import { findGraphs } from "./series";
   import Timings from "./Timings.svelte";
 
+  // Without a query in the URL, the editor starts with the most recent query.
   const lastQuery = currentRoute.query.q === undefined ? recentQueries("queries", currentRoute.database)[0] : undefined;
   let text = $state(currentRoute.query.q ?? lastQuery?.text ?? "");
   let parameters = $state(currentRoute.query.p ?? lastQuery?.parameters ?? ""); // JSON text
@@ -38,7 +39,9 @@
   let columnFilter = $state(""); // limits the table to matching columns
   let showHistory = $state(false); // the dialog with saved and recent queries is open
   let run = $state.raw<QueryRun | null>(null);
-  let lastRunKey = ""; // identifies the query in the URL, once it has been run
+  // lastRunKey identifies the last query that was run. runQuery writes its query to the URL, and
+  // the key keeps the effect that watches the URL from running that query again.
+  let lastRunKey = "";
   const runKey = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
 
   function runQuery(explain = false) {
@@ -51,11 +54,14 @@
     setQuery({ q: text, p: parameters, explain });
   }
 
-  function runText(query: string, values = "") {
-    [text, parameters] = [query, values];
+  // runText replaces the text and the parameters in the editors, and runs the new query.
+  function runText(query: string, queryParameters = "") {
+    [text, parameters] = [query, queryParameters];
     runQuery();
   }
 
+  // fix returns the click handler that applies the suggestion of a hint and runs the query again,
+  // or undefined if the suggestion cannot be applied.
   function fix(hint: Hint) {
     const fixed = applyHint(text, hint);
     return fixed === undefined ? undefined : () => runText(fixed, parameters);
@@ -64,7 +70,8 @@
   // the editor handles this shortcut itself while it has the focus
   $effect(() => registerShortcuts({ keys: "mod+Enter", description: "Run the query", run: () => runQuery() }));
 
-  const SLOW_NOTICE_MS = 700; // most queries have finished by then
+  // The notice "Running the query…" appears only after this long, when most queries have finished.
+  const SLOW_NOTICE_MS = 700;
   const slowNoticeDelay = () => new Promise((resolve) => setTimeout(resolve, SLOW_NOTICE_MS));
 
   // Run the query when a link to another query is opened while this view is shown.
@@ -90,6 +97,8 @@
   $effect(() => () => run?.cancel());
 
   const response = $derived(run?.response);
+  // facets holds the results of a facet query, and is null for any other query. The query text is
+  // checked too, because an ordinary result may also have a property named Values.
   const facets = $derived(response?.Results[0]?.Values !== undefined && /\bfacet\s*\(/i.test(run!.text) ? response.Results : null);
   const locations = $derived(response && !facets ? findLocations(response.Results) : []);
   const graphs = $derived(response && !facets ? findGraphs(response.Results) : []);

@@ -10,10 +10,13 @@
   import { link } from "../../lib/router.svelte";
   import type { GeoPoint } from "./locations";
 
+  // rows is the number of results in which the locations were looked for.
   let { locations, rows }: { locations: GeoPoint[]; rows: number } = $props();
 
-  // outline returns the SVG path of a polygon ring. A ring that crosses the edge of the map
-  // continues beyond it, and is also drawn on the opposite side.
+  // outline returns the SVG path of a polygon ring, whose points are [longitude, latitude]. Where
+  // the ring crosses the 180th meridian, its longitude jumps by about 360 degrees. wrapOffset
+  // undoes these jumps, so that the ring continues beyond the edge of the map, and a shifted copy
+  // draws that part on the opposite side.
   function outline(ring: [number, number][]): string {
     let wrapOffset = 0;
     const line = ring.map(([x, y], i) => {
@@ -21,7 +24,8 @@
       if (Math.abs(step) > 180) wrapOffset -= Math.sign(step) * 360;
       return [x + wrapOffset, -y] as const;
     });
-    // the ring circles the pole, so it has to enclose it
+    // If the jumps do not cancel out, the ring circles the South Pole, as Antarctica does. It is
+    // closed along the bottom edge of the map, so that it encloses the pole.
     if (wrapOffset) line.push([line.at(-1)![0], 90], [line[0]![0], 90]);
     const [west, east] = [Math.min(...line.map(([x]) => x)), Math.max(...line.map(([x]) => x))];
     return [-360, 0, 360]
@@ -30,7 +34,8 @@
       .join("");
   }
 
-  // An equirectangular projection in degrees: longitude to the right, latitude up.
+  // The map is an equirectangular projection in degrees: x is the longitude, and y is the negated
+  // latitude, because y points down in SVG.
   const { features } = feature(world as any, (world as any).objects.land) as any;
   const land: string = features
     .flatMap((f: any) => (f.geometry.type === "Polygon" ? [f.geometry.coordinates] : f.geometry.coordinates))
@@ -38,8 +43,10 @@
     .map(outline)
     .join("");
 
-  let zoomSteps = $state(0); // zoom steps; positive values zoom out
+  let zoomSteps = $state(0); // positive values zoom out, each step by a factor of 1.25
 
+  // viewBox is centered on the locations, and twice as wide as high. Before zooming, it covers them
+  // with a margin of 20%, and is at least 4 degrees wide.
   const viewBox = $derived.by(() => {
     const xs = locations.map((p) => p.longitude);
     const ys = locations.map((p) => -p.latitude);

@@ -1,6 +1,7 @@
 <!--
   A table of the results of a query or an index test. The columns are the fields of the first rows.
-  A double click opens the whole row.
+  A double click on a whole document navigates to it; on any other row, it shows the row's JSON in a
+  dialog.
 -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
@@ -27,11 +28,13 @@
   } = $props();
 
   const SAMPLE_ROWS = 100; // how many rows determine the columns
-  const CHAR_WIDTH = 8.2; // in pixels
+  const CHAR_WIDTH = 8.2; // the estimated width of a character in pixels, to size the columns
 
+  // The widths of the columns that the user has resized.
   let widths = $state<Record<string, number>>({});
   let openRow = $state.raw<Row | null>(null);
 
+  // references finds out which cell values are IDs of existing documents, to show them as links.
   const references = new References(currentRoute.database);
   $effect(() => references.close);
 

@@ -10,14 +10,17 @@
 
   let { onSelect }: { onSelect: (text: string) => void } = $props();
 
-  const SAMPLE_SIZE = 100; // in documents
+  // How many documents the server examines to find fields and example values.
+  const SAMPLE_SIZE = 100;
 
   const db = currentRoute.database;
-  let selected = $state("");
+  let selected = $state(""); // the collection for which queries are shown
 
   const names = $derived(collectionNames().filter((name) => currentDatabase.collections[name]! > 0));
+  // weight is the number of documents in a collection, but 0 for a system collection ("@…").
   const weight = (name: string) => (name[0] === "@" ? 0 : currentDatabase.collections[name]!);
-  // Keep the selection when another collection becomes the largest.
+  // Select the collection with the highest weight, but only while there is no valid selection. The
+  // selection therefore stays when another collection becomes the largest.
   $effect(() => {
     if (!names.includes(selected)) selected = names.reduce((a, b) => (weight(b) > weight(a) ? b : a), names[0] ?? "");
   });

@@ -6,7 +6,9 @@ import { queryRequestBody } from "../../lib/rql";
 
 // Language describes how to write JSON values in a programming language.
 interface Language {
-  literals?: Record<string, string>; // the spelling of true, false and null
+  // The spelling of true, false and null, where it differs from JSON.
+  literals?: Record<string, string>;
+  // Writes an integer that may be too large for a plain literal; by default it is unchanged.
   integer?: (digits: string) => string;
   array: (items: string[]) => string;
   // the names are already string literals
@@ -20,6 +22,7 @@ const fitsInBits = (digits: string, bits: number) => BigInt.asIntN(bits, BigInt(
 const JAVASCRIPT: Language = {
   integer: (n) => (Number.isSafeInteger(Number(n)) ? n : `${n} /* JavaScript rounds this number */`),
   array: formatList,
+  // In an object literal, the key __proto__ sets the prototype unless it is a computed key.
   object: (entries) => `{${formatPairs(entries.map(([name, v]) => [name === '"__proto__"' ? `[${name}]` : name, v]))}}`,
 };
 const GO: Language = {
@@ -65,7 +68,8 @@ const multilineLiteral = (text: string, indent: string) =>
     .map(stringLiteral)
     .join(` +\n${indent}`);
 
-// The official clients have a separate method for each kind of result.
+// Kind is the kind of result that a query has. The official RavenDB clients run a facet query with
+// a different method than a query that returns rows.
 type Kind = "rows" | "facets";
 
 const nodeSnippet = (target: ConnectionTarget, text: string, parameters: string, kind: Kind) => `${nodeStore(target)}
@@ -122,7 +126,8 @@ with store.open_session() as session:
 store.close()`;
 }
 
-// snippets returns the code in each language. It throws if the parameters are not a JSON object.
+// snippets returns the code in each language; needs says what the user must have to run it. It
+// throws if the parameters are neither empty nor a JSON object.
 export function snippets(target: ConnectionTarget, text: string, parameters: string) {
   const body = queryRequestBody(text, parameters);
   const parametersJson = rawProperties(body).get("QueryParameters")!;

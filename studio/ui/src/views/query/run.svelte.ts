@@ -42,7 +42,8 @@ export function parseRow(text: string): Row {
   return { id, isDocument: id !== "" && !metadata["@projection"], text, values };
 }
 
-// isIndex reports whether the IndexName of a response names a real index.
+// isIndex reports whether the IndexName of a response names a real index. For a query that reads
+// the documents directly, the server reports "AllDocs" or a name such as "collection/Orders".
 export const isIndex = (name: string) => name !== "AllDocs" && !name.startsWith("collection/");
 
 // shortIndexName truncates an index name. The name of an auto-index lists all its fields, and would
@@ -53,15 +54,19 @@ export const shortIndexName = (index: string) => (index.length > 48 ? `${index.s
 // creates an auto-index.
 export interface Plan {
   IndexName: string | null;
-  // the candidate auto-indexes, or the only possible source
+  // The auto-indexes that were considered, each with the reason why it can or cannot serve the
+  // query. If the query names an index or needs none, the only entry is that index or the
+  // collection.
   Results: { Index: string; Reason: string }[];
 }
 
+// QueryRun is one execution of a query, which starts in the constructor. With explain, it only asks
+// the server for the plan.
 export class QueryRun {
   response = $state.raw<QueryResponse | null>(null); // the first page
   plan = $state.raw<Plan | null>(null); // set instead of response if the query is explained
   failure = $state.raw<ApiError | null>(null);
-  busy = $state(true);
+  busy = $state(true); // the first page, or the plan, is still loading
   count = $state(0); // the number of rows that can be scrolled to
   private pages = $state.raw<Record<number, Row[]>>({});
   private requestedPages = new Set([0]);
@@ -96,7 +101,8 @@ export class QueryRun {
       else {
         const response = await this.fetchPage(0);
         this.pages = { 0: response.rows };
-        // A limit clause can end the results before TotalResults.
+        // TotalResults may exceed the number of rows, because of a limit clause. A page that is not
+        // full therefore marks the end of the results.
         this.count = response.rows.length < PAGE_SIZE ? response.rows.length : response.TotalResults;
         this.response = response;
       }

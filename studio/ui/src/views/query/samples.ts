@@ -1,4 +1,5 @@
-// Builds sample queries from the fields and values of a collection.
+// Builds sample queries from the fields and values of a collection. A Sample is such a query,
+// whereas Field.samples holds example values of a field.
 
 import { isQueryable, querySource, parsePath } from "../../editor/rql-names";
 import { displayValue } from "../../lib/json";
@@ -10,13 +11,18 @@ export interface Sample {
   text: string;
 }
 
+// isReference reports whether text looks like a document ID, such as companies/1-A.
 const isReference = (text: string) => /^[\w-]+\/[\w-]+$/.test(text) && /\d/.test(text);
+// isTypeable reports whether text suits a literal in a sample query: it is short, not blank, and
+// has no control characters or other invisible ones.
 const isTypeable = (text: string) => text.trim() !== "" && text.length <= 40 && !/\p{C}/u.test(text);
 
-// searchableWord returns a word that full-text search will find: one that is delimited by spaces,
-// and longer than the stop words.
+// searchableWord returns a word of text that full-text search will find, or undefined. The text
+// must look like prose, with at least two whitespace characters. The word must be delimited by
+// spaces, and have at least 6 letters, so that it is not a stop word such as "their".
 const searchableWord = (text: string) => (/\s.*\s/.test(text) ? /(?:^| )([A-Za-z]{6,30})(?= )/.exec(text)?.[1] : undefined);
 
+// buildSamples returns one query for each kind of sample for which the schema has a suitable field.
 export function buildSamples({ Collection, fields: allFields }: Schema): Sample[] {
   // Fields that most documents have come first, and among those the least nested.
   const depth = (f: Field) => parsePath(f.Path).length;
@@ -25,22 +31,27 @@ export function buildSamples({ Collection, fields: allFields }: Schema): Sample[
     .sort((a, b) => b.Count - a.Count || depth(a) - depth(b));
   const scalarFields = fields.filter((f) => !f.Path.includes("[]"));
   const example = (f: Field) => displayValue(f.samples[0]);
-  const isShort = (f: Field) =>
+  const hasUsableExample = (f: Field) =>
     hasOnlyType(f, "number") || (hasOnlyType(f, "string") && isTypeable(example(f)) && !isTruncated(f.samples[0]!));
   const literal = (f: Field) => (hasOnlyType(f, "string") ? quoteRql(example(f)) : example(f));
 
   const stringFields = scalarFields.filter((f) => hasOnlyType(f, "string"));
-  const shortStrings = stringFields.filter((f) => isShort(f) && !isDate(example(f)));
+  const shortStrings = stringFields.filter((f) => hasUsableExample(f) && !isDate(example(f)));
+  // category is a field whose name suggests few distinct values, which suits filtering and
+  // grouping.
   const category = shortStrings.find((f) => /country|city|status|state|type|kind|category|group/i.test(f.Path));
   const filterField = category ?? shortStrings.find((f) => !isReference(example(f))) ?? shortStrings[0];
   const number = scalarFields.find((f) => hasOnlyType(f, "number"));
   const date = stringFields.find((f) => isDate(example(f)));
   const textField = stringFields.find((f) => searchableWord(example(f)));
   const reference = stringFields.find((f) => isReference(example(f)));
-  const arrayField = fields.find((f) => f.Path.includes("[]") && isShort(f));
+  const arrayField = fields.find((f) => f.Path.includes("[]") && hasUsableExample(f));
   const group = category ?? scalarFields.find((f) => hasOnlyType(f, "boolean")) ?? reference ?? filterField;
 
   const samples: Sample[] = [];
+  // add adds a sample, unless one of the fields that it uses is undefined, which means that no
+  // suitable field was found. clauses receives those fields in RQL syntax, and returns the part of
+  // the query after the from clause.
   function add(title: string, used: (Field | undefined)[], clauses: (...names: string[]) => string) {
     if (used.includes(undefined)) return;
     const paths = used.map((f) => f!.Path);

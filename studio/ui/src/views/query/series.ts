@@ -14,16 +14,21 @@ export interface Graph {
 interface SeriesPoint {
   Timestamp?: string; // set for a raw entry
   From?: string; // set for an aggregated interval
-  Key?: string | null; // the group key
-  Values?: number[];
-  [aggregate: string]: unknown; // aggregates, each with one number per value
+  Key?: string | null; // the group, if the query groups the entries by something other than time
+  Values?: number[]; // the numbers of a raw entry, which can have several
+  // Aggregates such as Min or Average, each with one number for each position in Values.
+  [aggregate: string]: unknown;
 }
 
+// A graph has at most one line per color; further lines are omitted.
 const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
-// The magnitude of these aggregates is unrelated to the magnitude of the values.
+// The magnitude of these aggregates is unrelated to the magnitude of the values, so they would
+// distort a chart that they share with the others.
 const OFF_SCALE_AGGREGATES = ["Count", "Sum", "Slope", "StandardDeviation"];
 
-// namedValues yields the numbers of a point, each with the name of its line.
+// namedValues yields the numbers of a point, each with the name of its line, such as "Min", or "Min
+// 2" for the second number. It skips OFF_SCALE_AGGREGATES, unless the point has nothing else; then
+// it yields only the last of them.
 function* namedValues(point: SeriesPoint): Generator<[string, number]> {
   const all = point.Values ? [["Value", point.Values] as const] : Object.entries(point).filter(([, numbers]) => Array.isArray(numbers));
   const comparable = all.filter(([name]) => !OFF_SCALE_AGGREGATES.includes(name));

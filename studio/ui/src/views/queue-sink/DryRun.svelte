@@ -14,6 +14,8 @@
   import DryRunResults from "../tasks/DryRunResults.svelte";
   import { TestRun, type ScriptMarkers, type ScriptError } from "../tasks/test-run.svelte";
 
+  // definition is the queue sink as edited, and script is the one of its scripts to run. markers
+  // receives the position of an error, so that the script editor can show it.
   let { definition, script, markers }: { definition: Definition; script: Definition | undefined; markers: ScriptMarkers } = $props();
 
   const testRun = new TestRun<{ commands: Command[]; output: string[] | null; error: ScriptError | null }>();
@@ -22,8 +24,11 @@
 
   let messageProps = $state({ Id: "", Key: "" });
 
+  // inputKey changes with the input, so that a result can be recognized as outdated.
   const inputKey = $derived(JSON.stringify([script, message, messageProps]));
 
+  // parseCommand converts one write that the script made, such as a put, to the form of a step of
+  // an ETL dry run, so that DryRunStep can display it.
   function parseCommand(text: string): Command {
     const { Type, Id, Document } = JSON.parse(text);
     return {
@@ -52,6 +57,7 @@
     markers.markError(testRun.failure, Scripts);
   }
 
+  // runOn replaces the message with text, such as the input of a dead letter, and runs the script.
   export function runOn(text: string) {
     message = text;
     void run();

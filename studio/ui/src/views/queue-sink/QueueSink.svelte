@@ -1,4 +1,7 @@
-<!-- The view of a queue sink. -->
+<!--
+  The view of a queue sink: a task that consumes messages from a broker, such as Kafka, and runs a
+  script that turns them into documents.
+-->
 <script lang="ts">
   import TaskLoader from "../tasks/TaskLoader.svelte";
   import QueueSinkEditor, { newScript } from "./QueueSinkEditor.svelte";

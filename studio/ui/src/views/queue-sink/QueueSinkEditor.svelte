@@ -39,14 +39,17 @@ put("orders/" + this.Id, {
   const draft = untrack(() => props.draft);
   const markers = new ScriptMarkers();
 
-  let selected = $state(0);
+  let selected = $state(0); // the index of the script that is shown
   let dryRun = $state<DryRun>();
 
   const scripts = $derived<Definition[]>(draft.current.Scripts);
 
-  // Without a window, the server uses its default. A window of zero turns deduplication off.
+  // The sink skips a message whose ID it has already seen within DeduplicationWindow. If that
+  // property is not set, the server uses its default. A time span of zero, for which parseTimeSpan
+  // returns null, turns deduplication off.
   const deduplicates = $derived(!draft.current.DeduplicationWindow || parseTimeSpan(draft.current.DeduplicationWindow) !== null);
 
+  // showScript selects the script with the given index, and switches to the first tab, "Script".
   function showScript(script: number) {
     selected = script;
     setQuery({ tab: null });
@@ -57,6 +60,7 @@ put("orders/" + this.Id, {
     if (index >= 0) showScript(index);
   }
 
+  // testDeadLetter opens the script that failed on a message, and dry-runs it on that message.
   async function testDeadLetter(deadLetter: DeadLetter) {
     showScript(
       Math.max(

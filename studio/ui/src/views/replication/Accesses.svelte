@@ -1,5 +1,7 @@
 <!--
-  Lists the sinks that may connect to a hub. Each access is a certificate with its allowed paths.
+  Lists the accesses of a hub, which determine the sinks that may connect to it. An access is a
+  registered certificate with its allowed paths: the document IDs and ID prefixes that a sink with
+  this certificate may replicate.
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
@@ -19,16 +21,19 @@
   let { hub }: { hub: Definition } = $props();
 
   const PAGE_SIZE = 25;
+  // The API route of the accesses; unrelated to allowed paths.
   const path = apiPath("admin/tasks/pull-replication/hub/access");
 
   let start = $state(0);
+  // Set while the dialog is open; original is missing for a new access.
   let editing = $state.raw<{ original?: Access } | null>(null);
   let revoking = $state.raw<Access | null>(null);
 
   const polled = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
   const accesses = $derived(polled.value?.Results ?? []);
 
-  // An access that has any paths is limited to them, even if its hub does not require filtering.
+  // isLimited reports whether an access may replicate only its allowed paths. That is so for all
+  // accesses of a hub that has WithFiltering set, and on any hub for an access that has a path.
   const isLimited = (access: Access) => hub.WithFiltering || access.AllowedHubToSinkPaths?.length || access.AllowedSinkToHubPaths?.length;
   const pathsText = (access: Access, paths: string[] | null) => (isLimited(access) ? paths?.join(", ") || "Nothing" : "Everything");
 

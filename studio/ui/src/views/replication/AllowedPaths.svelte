@@ -6,6 +6,7 @@
   import type { Definition } from "../tasks/draft.svelte";
   import { parseMode } from "./replication";
 
+  // definition is an access or a sink. mode is the replication direction (see parseMode).
   let { definition = $bindable(), mode }: { definition: Definition; mode: string | undefined } = $props();
 
   const { toSink, toHub } = $derived(parseMode(mode));

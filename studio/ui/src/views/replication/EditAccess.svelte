@@ -15,6 +15,8 @@
   import AllowedPaths from "./AllowedPaths.svelte";
   import { readBase64, decodeBase64, stripPrivateKey, type Access } from "./replication";
 
+  // path is the API route of the hub's accesses. original is the access to edit, and is missing for
+  // a new one.
   let {
     hub,
     path,
@@ -28,11 +30,17 @@
   let access = $state<Definition>({ Name, AllowedHubToSinkPaths, AllowedSinkToHubPaths });
   let source = $state<"generate" | "upload">("generate");
   let files = $state<FileList | null>();
-  let pfx = $state(""); // includes the private key, which the server does not keep
+  // The generated certificate as a PFX file in Base64, or "" until one has been generated. It
+  // includes the private key, which the server does not keep.
+  let pfx = $state("");
 
   const fileName = $derived(`${access.Name.trim().replace(/[^\p{L}\p{N}_-]+/gu, "-")}.pfx`);
   const download = () => saveFile(fileName, [decodeBase64(pfx)], "application/x-pkcs12");
 
+  // obtainCertificate returns the certificate of the access, with the property names of the
+  // server's response. PublicKey is the whole certificate without its private key, in Base64.
+  // Certificate is the PFX file with the private key, and is present only for a newly generated
+  // certificate.
   async function obtainCertificate(): Promise<{ PublicKey: string; Certificate?: string }> {
     if (original) return { PublicKey: original.Certificate };
     if (source === "upload") return { PublicKey: stripPrivateKey(await readBase64(files![0]!)) };

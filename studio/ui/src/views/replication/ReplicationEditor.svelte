@@ -27,8 +27,9 @@
   const definition = $derived(draft.current);
   const { toHub, name: mode } = $derived(parseMode(definition.Mode));
 
-  // Clients copy the database name of the connection string into the definition, so keep the two in
-  // sync.
+  // A definition that a client library has saved may have a property Database, which is a copy of
+  // the database name in its connection string. If so, the copy must follow when the user selects
+  // another connection string.
   function onConnectionSelected(c: Connection) {
     if (definition.Database) definition.Database = c.Database;
   }

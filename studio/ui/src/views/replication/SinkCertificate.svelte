@@ -19,6 +19,7 @@
     }
   }
 
+  // The server returns SECRET_MASK in place of a certificate that it has stored.
   const isStored = $derived(sink.CertificateWithPrivateKey === SECRET_MASK);
 </script>
 

@@ -7,18 +7,20 @@ import { Polled } from "../../lib/polled.svelte";
 export interface ConnectedSink {
   AccessName: string | null;
   Mode: string;
-  Since: string;
-  Lag: number;
-  HeldTombstones: number;
-  DestinationDatabase: string;
+  Since: string; // when the sink connected
+  Lag: number; // the number of the hub's changes that the sink lacks
+  HeldTombstones: number; // the number of tombstones that the hub retains for the sink
+  DestinationDatabase: string; // the database of the sink
   DestinationUrl: string | null;
-  ResponsibleNode: { NodeTag: string | null };
+  ResponsibleNode: { NodeTag: string | null }; // the hub's node to which the sink is connected
 }
 
+// Access is a certificate with which a sink may connect to a hub. Its allowed paths are the
+// document IDs, and the ID prefixes followed by "*", that may replicate in each direction.
 export interface Access {
   Name: string;
   Thumbprint: string;
-  Certificate: string;
+  Certificate: string; // in Base64, without the private key
   NotAfter: string;
   AllowedHubToSinkPaths: string[] | null;
   AllowedSinkToHubPaths: string[] | null;
@@ -26,8 +28,8 @@ export interface Access {
 
 export const MODES = { HubToSink: "From hub to sink", SinkToHub: "From sink to hub", "HubToSink,SinkToHub": "Both ways" };
 
-// parseMode returns the directions in which a hub or a sink replicates. Clients spell the mode in
-// several ways.
+// parseMode returns the directions in which a hub or a sink replicates, and the matching key of
+// MODES. Client libraries spell the mode in several ways, and a missing mode means "HubToSink".
 export function parseMode(mode: string | null | undefined) {
   const toHub = /SinkToHub/i.test(mode ?? "");
   const toSink = !toHub || /HubToSink/i.test(mode!);
@@ -35,6 +37,7 @@ export function parseMode(mode: string | null | undefined) {
   return { toSink, toHub, name };
 }
 
+// watchSinks polls the sinks that are connected to the hub whose task ID hub returns.
 export const watchSinks = (database: string, hub: () => number) =>
   new Polled<{ OngoingTasks: ConnectedSink[] }>(databasePath(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
 

@@ -11,15 +11,18 @@
 
   const db = currentRoute.database; // constant, because switching databases recreates the view
 
-  // The periodic server jobs that act on a timestamp in a document's metadata.
+  // The periodic server jobs that act on a timestamp in a document's metadata. path is part of the
+  // job's API route, and frequencyProperty names the interval between runs in its configuration.
   const TIMED_JOBS = [
     { path: "expiration", frequencyProperty: "DeleteFrequencyInSec", description: "Delete documents when their @expires time has passed" },
     { path: "refresh", frequencyProperty: "RefreshFrequencyInSec", description: "Refresh documents when their @refresh time has passed" },
   ] as const;
 
   let policies = $state<Policy[]>([]);
+  // jobs holds the form values for each entry of TIMED_JOBS. seconds is the interval between runs,
+  // and original is the loaded configuration, whose other properties are saved unchanged.
   let jobs = $state<{ enabled: boolean; seconds: number; original: object }[]>([]);
-  let savedJson = $state("");
+  let savedJson = $state(""); // formJson as last loaded or saved; "" until the form is loaded
   let busy = $state(false);
   let failure = $state<unknown>(null);
 

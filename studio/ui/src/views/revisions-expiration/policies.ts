@@ -1,5 +1,6 @@
 // Converts the revisions configuration between the server's format and the form.
 
+// RevisionsConfig is the server's format of the rules for one collection, or of the default rules.
 export interface RevisionsConfig {
   Disabled?: boolean;
   PurgeOnDelete?: boolean;
@@ -8,16 +9,19 @@ export interface RevisionsConfig {
   [property: string]: unknown;
 }
 
+// Configuration is the server's format of the revisions configuration of a whole database.
 export interface Configuration {
   Default?: RevisionsConfig | null;
   Collections?: Record<string, RevisionsConfig> | null;
 }
 
+// Policy is a RevisionsConfig as one row of the form.
 export interface Policy {
   collection: string; // empty for the default policy of collections without their own
   enabled: boolean;
-  count: number | null; // how many of the newest to keep; if count and days are null, all are kept
-  days: number | null;
+  // How many of the newest revisions to keep; if count and days are null, all are kept.
+  count: number | null;
+  days: number | null; // revisions younger than this many days are kept
   purge: boolean; // revisions are deleted along with their document
   original: RevisionsConfig; // preserves the properties that the form does not show
 }
@@ -28,6 +32,7 @@ export function spanToDays(span: string | null | undefined): number | null {
   return hours === undefined ? null : Number(days) + Number(hours) / 24 + Number(minutes) / 1440 + Number(seconds) / 86_400;
 }
 
+// daysToSpan is the inverse of spanToDays. It rounds to whole seconds, and returns at least one.
 export function daysToSpan(days: number): string {
   const seconds = Math.max(1, Math.round(days * 86_400));
   const twoDigits = (n: number) => String(Math.floor(n)).padStart(2, "0");
@@ -49,6 +54,8 @@ export const toPolicies = (c: Configuration | null): Policy[] => [
   ...Object.entries(c?.Collections ?? {}).map(([name, config]) => toPolicy(name, config)),
 ];
 
+// toConfiguration is the inverse of toPolicies. The first policy of list must be the default
+// policy.
 export function toConfiguration(list: Policy[]): Configuration {
   const toConfig = (p: Policy): RevisionsConfig => ({
     ...p.original,

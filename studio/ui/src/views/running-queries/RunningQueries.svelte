@@ -14,11 +14,13 @@
   interface RunningQuery {
     database: string;
     QueryId: number;
-    IndexName: string | null; // null while the query waits for its index
+    // Null while the query waits for its index; "collection/<name>" if it scans a collection
+    // instead.
+    IndexName: string | null;
     StartTime: string;
     DurationInMs: number;
     IsStreaming: boolean;
-    QueryInfo: { Query: string; IsCut: boolean };
+    QueryInfo: { Query: string; IsCut: boolean }; // IsCut means that the server truncated the text
     parameters?: string; // raw JSON
   }
 
@@ -28,7 +30,8 @@
   let ended = $state.raw<RunningQuery[]>([]); // newest first, each with its last reported duration
   let killedIds = $state<number[]>([]);
 
-  // extractParameters returns the raw parameters of each query in a feed message, in order.
+  // extractParameters returns the parameters of each query in a feed message, in order. They are
+  // taken from the raw text, because JSON.parse would round long integers.
   const extractParameters = (text: string) =>
     rawElements(rawProperties(text).get("Results")!)
       .flatMap((db) => rawElements(rawProperties(db).get("RunningQueries")!))

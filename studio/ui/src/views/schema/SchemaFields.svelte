@@ -1,6 +1,6 @@
 <!--
-  The fields of one collection with their types, frequency and examples. Each links to the matching
-  documents.
+  The fields of one collection with their types, frequency and examples. Each field, type and
+  example is a link to the documents that have it.
 -->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
@@ -16,42 +16,49 @@
 
   const LARGE_SAMPLE = 10_000; // the maximum number of documents that the server examines
   const EXAMPLE_LENGTH_MAX = 36; // in characters
-  const INITIAL_ROWS = 200; // objects that use data as keys can have thousands of fields
+  // How many fields are listed until the user asks for all. A collection can have thousands of
+  // fields if its objects use data, such as dates, as property names.
+  const INITIAL_ROWS = 200;
 
   const db = currentRoute.database;
   let schema = $state.raw<Schema | null>(null);
   let failure = $state<unknown>(null);
-  let attempt = $state(0);
+  let attempt = $state(0); // incremented to load the schema again after a failure
   let rowLimit = $state(INITIAL_ROWS);
 
-  const isLarge = $derived(currentRoute.query.large !== undefined);
+  const useLargeSample = $derived(currentRoute.query.large !== undefined);
   const search = $derived(currentRoute.query.field ?? "");
   const onlyMixed = $derived(currentRoute.query.mixed !== undefined);
 
   $effect(() => {
     void attempt;
     const controller = new AbortController();
-    loadSchema(db, collection, isLarge ? LARGE_SAMPLE : undefined, controller.signal).then(
+    loadSchema(db, collection, useLargeSample ? LARGE_SAMPLE : undefined, controller.signal).then(
       (loaded) => ([schema, failure] = [loaded, null]),
       (e) => isAborted(e) || (failure = e),
     );
     return () => controller.abort();
   });
 
+  // The fields that have more than one type.
   const mixed = $derived(schema?.fields.filter(isMixed) ?? []);
   const visibleFields = $derived(
     (onlyMixed ? mixed : (schema?.fields ?? [])).filter((f) => f.Path.toLowerCase().includes(search.toLowerCase())),
   );
 
-  // Users look for rare exceptions here, so never round to 0% or 100%.
+  // formatPercent never rounds to 0% or 100%, because users of this view look for rare exceptions.
   function formatPercent(part: number, total: number): string {
     const n = (100 * part) / total;
     return n < 1 ? "<1%" : n > 99 && n < 100 ? ">99%" : `${Math.round(n)}%`;
   }
 
+  // filterLink returns the URL of the documents that meet condition, or undefined if a query cannot
+  // refer to the field.
   const filterLink = (condition: Condition) =>
     isQueryable(condition.path) ? link("documents", { collection, filter: serializeFilter([condition]) }) : undefined;
 
+  // exampleLink returns the URL of the documents in which a field has the example value. For a
+  // truncated string, it drops the final "…" and matches the rest as a prefix.
   const exampleLink = ({ Path: path }: Field, value: string) =>
     filterLink(
       isTruncated(value)
@@ -84,7 +91,7 @@
           Based on {schema.Sampled > 1 ? "all" : ""} {pluralize(schema.Sampled, "document")}
         {/if}
       </span>
-      {#if schema.Sampled < schema.Documents && !isLarge}
+      {#if schema.Sampled < schema.Documents && !useLargeSample}
         <button class="button" onclick={() => setQuery({ large: true })}>Sample more</button>
       {/if}
     {/if}

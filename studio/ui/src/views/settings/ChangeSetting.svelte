@@ -13,12 +13,14 @@
   let busy = $state(false);
   let failure = $state("");
 
+  // save stores text as the database's value of the setting. An empty text removes the override.
   async function save(text: string) {
     busy = true;
     failure = "";
     try {
-      // Read the settings from the database record, which has the original values. The displayed
-      // ones mask secrets.
+      // The request replaces all overrides of the database, so it must include the others. They are
+      // read from the database record, because the values that the settings view shows mask
+      // secrets.
       const { Settings } = await get<{ Settings?: Record<string, string | null> }>(databasePath(currentRoute.database, "admin/record"));
       const others = Object.entries(Settings ?? {}).filter(([key]) => key.toLowerCase() !== setting.Key.toLowerCase());
       await put(databasePath(currentRoute.database, "admin/configuration/settings"), {

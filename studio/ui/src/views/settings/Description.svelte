@@ -4,6 +4,7 @@
 
   let { text }: { text: string } = $props();
 
+  // parts splits the Markdown into `code`, [label](target) links, and runs of plain text.
   const parts = $derived([...text.matchAll(/`([^`]*)`|\[([^\]]*)\]\(([^)\s]*)\)|.[^`[]*/gs)]);
 </script>
 

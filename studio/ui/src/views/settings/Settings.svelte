@@ -16,11 +16,16 @@
 
   let settings = $state.raw<Setting[] | null>(null);
   let failure = $state<unknown>(null);
-  let changing = $state.raw<Setting | null>(null);
+  let changing = $state.raw<Setting | null>(null); // the setting whose dialog is open
   let confirmingReload = $state(false);
 
+  // canChange reports whether the view offers to change a setting: a database may override it, or
+  // the database already has an override for it.
   const canChange = (setting: Setting) => currentRoute.database !== "" && (setting.OfDatabases || setting.Source === "DatabaseRecord");
   const words = $derived((currentRoute.query.filter ?? "").toLowerCase().split(/\s+/).filter(Boolean));
+  // The URL parameter "only" limits the list to the settings that are not taken from their default
+  // ("set"), or to those that a database can override ("own"). A setting that has no effect is
+  // hidden, unless it was set or the URL has the parameter "all". Changeable settings come first.
   const visibleSettings = $derived(
     (settings ?? [])
       .filter(

@@ -11,6 +11,8 @@
 
   const POLL_MS = 1000;
 
+  // Progress is a message of the feed stats/live. Waiting is the number of documents and tombstones
+  // that an index still has to process.
   interface Progress {
     CountOfDocuments: number;
     LastEtag: number;
@@ -29,10 +31,12 @@
     Environment: string;
     Kind: "Read" | "Write" | "Commit";
     Id: number;
-    Count?: number;
+    Count?: number; // the number of readers that share this state
     Age: number; // in milliseconds
-    PagesHeld?: number;
+    PagesHeld?: number; // the number of old pages that are retained for it
   }
+  // Consumer is a reader of the database's change feed. Position is the etag up to which it no
+  // longer needs tombstones. The later ones, TombstonesHeldBack, cannot be purged yet.
   interface Consumer {
     Name: string;
     Position: number;

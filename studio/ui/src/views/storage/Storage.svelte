@@ -1,5 +1,6 @@
 <!--
-  The storage report: disk usage as a treemap and a table. Clicking a part drills down into it.
+  The storage report: disk usage as a treemap and a table. The usage is divided into a tree of
+  parts, such as databases, indexes and tables (see parts.ts). Clicking a part drills down into it.
 -->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
@@ -11,6 +12,8 @@
   import { environmentPart, KIND_LABELS, groupParts, type EnvironmentReport, type Part } from "./parts";
   import TreeMap from "./TreeMap.svelte";
 
+  // Reader is a request or a snapshot that has been reading one state of a database for a long
+  // time. HeldBytes is the size of the journals that are retained for it.
   interface Reader {
     database: string;
     Request: string;
@@ -23,13 +26,17 @@
     SizeInBytes: number;
   }
 
-  const conflicts = $state<Record<string, Usage | undefined>>({}); // by database name
+  // The number and size of the revisions that were kept from conflicts, by database name.
+  const conflictRevisions = $state<Record<string, Usage | undefined>>({});
   let databases = $state.raw<Part[] | null>(null);
   let readers = $state.raw<Reader[]>([]); // readers that keep journals from being deleted
   let failure = $state<unknown>(null);
   let refreshCount = $state(0);
 
+  // databaseNames holds the databases to report on, one per line. It is a string, not an array, so
+  // that it compares as unchanged when server.databases is polled, and the report is not reloaded.
   const databaseNames = $derived(currentRoute.database || (server.databases ?? []).flatMap((d) => (d.Disabled ? [] : d.Name)).join("\n"));
+  // With measured, the server reads every page to find out how full the pages are.
   const measured = $derived(currentRoute.query.measured === "true");
 
   async function loadReport(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
@@ -37,16 +44,17 @@
       databasePath(name, "debug/storage/report"),
       { query: { details }, signal },
     );
-    conflicts[name] = ConflictRevisions;
+    conflictRevisions[name] = ConflictRevisions;
     return groupParts(name, name, "all", Results.map(environmentPart));
   }
 
+  // Only administrators of a database can list its readers.
   const adminDatabaseNames = $derived(
     databaseNames
       .split("\n")
       .filter((name) => may("admin", name))
       .join("\n"),
-  ); // Only administrators of a database can list its readers.
+  );
 
   async function loadReaders(database: string, signal: AbortSignal): Promise<Reader[]> {
     const { Readers } = await get<{ Readers: Omit<Reader, "database">[] }>(databasePath(database, "debug/txinfo"), { signal });
@@ -77,7 +85,8 @@
     return () => controller.abort();
   });
 
-  // The URL holds the path from a database down to the displayed part, one name per line.
+  // The URL parameter "in" holds the names of the parts that lead from root down to the displayed
+  // part, one per line. root is the current database, or else a part that groups all databases.
   const path = $derived((currentRoute.query.in ?? "").split("\n").filter(Boolean));
   const root = $derived(databases && (currentRoute.database ? databases[0]! : groupParts("", "All databases", "all", databases)));
   const breadcrumbs = $derived.by(() => {
@@ -89,9 +98,10 @@
     }
     return list;
   });
-  const conflictUsage = $derived(conflicts[currentRoute.database || path[0] || ""]);
+  const conflictUsage = $derived(conflictRevisions[currentRoute.database || path[0] || ""]);
   const part = $derived(breadcrumbs.at(-1));
 
+  // linkTo returns the URL of the part that names lead to, starting at the displayed part.
   const linkTo = (...names: string[]) =>
     link("storage", { ...currentRoute.query, in: [...path.slice(0, breadcrumbs.length - 1), ...names].join("\n") });
 </script>

@@ -4,19 +4,22 @@
   import type { Part } from "./parts";
   import { squarify, type Box } from "./squarify";
 
+  // linkTo returns the URL of the part that a path of names leads to, starting below part.
   let { part, linkTo }: { part: Part; linkTo: (...path: string[]) => string } = $props();
 
   const TITLE_HEIGHT = 20; // in pixels, above the children of a tile
   const LABEL_WIDTH_MIN = 34; // the width in pixels that a name needs
 
   interface Tile extends Box<Part> {
-    path: string[];
-    inner: boolean;
+    path: string[]; // the argument for linkTo
+    inner: boolean; // the tile shows a grandchild, and is drawn inside the tile of its parent
   }
 
   let width = $state(0);
   let height = $state(0);
 
+  // boxes holds a tile for each child. If that tile is large enough, the tiles of the grandchildren
+  // follow, laid out below its title and within a margin of 3 pixels.
   const boxes = $derived.by(() => {
     const list: Tile[] = [];
     for (const box of squarify(part.children ?? [], { x: 0, y: 0, width, height })) {

@@ -1,5 +1,8 @@
 // Converts a storage report to a tree of parts.
 
+// Part is something that takes up disk space, such as a database, a table or a journal file.
+// KIND_LABELS names each kind: "all" is a whole database or all databases, and "upkeep" is the
+// storage engine's own metadata.
 export interface Part {
   name: string; // unique among its siblings
   title: string;
@@ -11,6 +14,8 @@ export interface Part {
   children?: Part[];
 }
 
+// Structure is a data structure in a data file: a B+tree, or a "section set", which stores the rows
+// of a table.
 interface Structure {
   Name: string;
   Type: string; // "tree", "fixed-size tree" or "section set"
@@ -34,7 +39,8 @@ export interface EnvironmentReport {
 
 const sum = <T>(list: T[], getValue: (item: T) => number | undefined) => list.reduce((total, item) => total + (getValue(item) ?? 0), 0);
 
-// groupParts returns a part that consists only of the given children.
+// groupParts returns a part that consists only of the given children. It omits empty children, and
+// sorts the others by size, largest first.
 export function groupParts(name: string, title: string, kind: Part["kind"], children: Part[]): Part {
   children = children.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
   const size = sum(children, (p) => p.size);
@@ -76,6 +82,8 @@ function groupTables(list: Structure[]): Part[] {
   });
 }
 
+// environmentPart converts the report of one storage environment, which holds either the documents
+// of a database or one index.
 export function environmentPart({ Name, Type, Report }: EnvironmentReport): Part {
   const { DataFile, Journals, TempFiles, Structures, HeaderBytes } = Report;
   const leaf = (name: string, title: string, kind: Part["kind"], size: number): Part => ({ name, title, kind, size });

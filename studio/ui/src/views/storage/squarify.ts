@@ -12,6 +12,11 @@ export interface Box<T> extends Area {
   item: T;
 }
 
+// squarify divides area among items, largest first, and omits items of size 0.
+//
+// Each round fills one strip along the shorter side of the free area. The strip takes the largest
+// remaining item, and then further items as long as that does not worsen the aspect ratio of its
+// most elongated rectangle. The strip is then cut off the free area.
 export function squarify<T extends { size: number }>(items: T[], area: Area): Box<T>[] {
   const remaining = items.filter((i) => i.size > 0).sort((a, b) => b.size - a.size);
   const boxes: Box<T>[] = [];
@@ -20,6 +25,8 @@ export function squarify<T extends { size: number }>(items: T[], area: Area): Bo
   while (remaining.length > 0 && width > 0 && height > 0) {
     const scale = (width * height) / total; // square pixels per byte
     const side = Math.min(width, height);
+    // worstAspectRatio rates a strip of the first count remaining items, whose sizes total sum.
+    // Only the largest and the smallest item can be the most elongated.
     const worstAspectRatio = (count: number, sum: number) => {
       const thickness = (sum * scale) / side;
       const [long, short] = [remaining[0]!, remaining[count - 1]!].map((i) => (i.size * scale) / thickness);

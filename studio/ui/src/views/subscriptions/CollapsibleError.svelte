@@ -1,6 +1,6 @@
 <!--
-  The error message of a worker or a script. A message with a stack trace shows only its beginning
-  until it is expanded.
+  The error message of a worker or a script. A message that is long or has several lines, such as
+  one with a stack trace, shows only its beginning until it is expanded.
 -->
 <script lang="ts">
   let { text }: { text: string } = $props();

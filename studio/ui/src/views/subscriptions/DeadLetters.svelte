@@ -1,5 +1,7 @@
 <!--
-  The failed documents of a subscription: dead letters, and documents that are waiting for a retry.
+  The failed documents of a subscription, in two tabs: dead letters, which have failed their last
+  try and are not sent again unless the user retries them or they change, and documents that are
+  waiting for an automatic retry.
 -->
 <script lang="ts">
   import { formatCount } from "../../lib/format";

@@ -8,7 +8,7 @@
     placeholder,
   }: {
     label: string;
-    value: number | null; // in milliseconds
+    value: number | null; // in milliseconds; null if the input is empty or not positive
     placeholder: string; // the default that applies when the input is empty
   } = $props();
 
@@ -16,6 +16,8 @@
 
   const initial = untrack(() => value);
   const defaultUnit = Object.entries(UNITS).find(([name]) => placeholder.endsWith(` ${name}`))?.[1] ?? UNITS.s;
+  // The input starts with the largest unit that divides the initial value evenly. Without a value,
+  // it starts with the unit of the placeholder, such as "15 min", or else with seconds.
   const initialUnit = Object.values(UNITS).find((ms) => initial && initial % ms === 0) ?? defaultUnit;
   let unit = $state(initialUnit);
   let amount = $state(initial && initial / initialUnit);

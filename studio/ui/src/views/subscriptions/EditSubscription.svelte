@@ -13,7 +13,8 @@
 
   const name = $derived(currentRoute.query.name ?? "");
 
-  // The load is untracked, because loading again would discard the user's input.
+  // load is untracked, so that the await block does not call it again when state that it reads
+  // changes. That would recreate the editor, and discard the user's input.
   const load = () => untrack(() => get<Definition>(subscriptionsPath("state"), { query: { name } }));
 </script>
 

@@ -21,9 +21,9 @@
     onChange,
     onActionDone,
   }: {
-    name: string;
-    kind: "Dead" | "Retrying";
-    onChange: () => Promise<void>;
+    name: string; // the name of the subscription
+    kind: "Dead" | "Retrying"; // dead letters, or documents that are waiting for a retry
+    onChange: () => Promise<void>; // called after a retry or discard, to reload the subscription
     onActionDone: () => void; // called when an action has finished, which may have removed its button
   } = $props();
 
@@ -40,11 +40,13 @@
 
   let start = $state(0);
   let busy = $state(false);
-  // If ids is null, the action applies to all documents.
+  // dialog describes the open confirmation dialog. If ids is null, the action applies to all failed
+  // documents of this kind.
   let dialog = $state.raw<{ action: "retry" | "discard"; ids: string[] | null } | null>(null);
 
-  // The prop is invalidated by every status response for the subscription. This derived value
-  // changes only when the name does.
+  // Polled repeats its request whenever state that its query reads is invalidated. The prop name is
+  // invalidated by every status response for the subscription, even if it is unchanged, whereas
+  // stableName changes only when the name does.
   const stableName = $derived(name);
   const polled = new Polled<{ TotalResults: number; Results: Failure[] }>(
     subscriptionsPath("dead-letters"),
@@ -55,7 +57,7 @@
 
   const rows = $derived(polled.value?.Results ?? []);
   const total = $derived(polled.value?.TotalResults ?? 0);
-  // The selection includes only rows on the current page.
+  // selected holds the checked IDs that are on the current page. Actions apply only to these.
   const selected = $derived([...new Set(rows.map((failure) => failure.Id))].filter((id) => checked.has(id)));
   const noun = $derived(kind === "Dead" ? "dead letter" : "waiting document");
 
@@ -80,6 +82,8 @@
     close();
   }
 
+  // close ends an action: it closes the dialog, if one is open, and calls onActionDone once the
+  // page has been updated.
   function close() {
     dialog = null;
     void tick().then(onActionDone);

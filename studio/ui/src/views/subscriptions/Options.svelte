@@ -9,13 +9,15 @@
 
   let { draft = $bindable(), isNew }: { draft: Draft; isNew: boolean } = $props();
 
-  let nodes = $state<string[]>([]);
+  let nodes = $state<string[]>([]); // the tags of the nodes that hold the database
 
+  // tags holds the choices for the preferred node, which the API calls MentorNode. It includes the
+  // current choice even if that node is not among nodes.
   const tags = $derived([...new Set([...nodes, draft.MentorNode])].filter(Boolean).sort());
 
   get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: currentRoute.database } }).then(
     ({ Nodes }) => (nodes = Nodes.map((n) => n.ClusterTag)),
-    () => {}, // without the list, the cluster still chooses a node
+    () => {}, // If the request fails, the user can still let the cluster choose the node.
   );
 </script>
 

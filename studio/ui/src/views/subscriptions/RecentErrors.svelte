@@ -8,7 +8,7 @@
 
   let { errors }: { errors: Subscription["Errors"] } = $props();
 
-  const COLLAPSED_COUNT = 5;
+  const COLLAPSED_COUNT = 5; // how many errors are shown until the user expands the list
 
   let expanded = $state(false);
 

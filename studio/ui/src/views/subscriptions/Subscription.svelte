@@ -1,6 +1,6 @@
 <!--
-  Shows the subscription named in the URL. A different name recreates the component, with an empty
-  history.
+  Shows the subscription named in the URL. A different name recreates SubscriptionDetails, so that
+  its charts do not keep the samples of the previous subscription.
 -->
 <script lang="ts">
   import { currentRoute } from "../../lib/router.svelte";

@@ -44,7 +44,7 @@
 
   let { name }: { name: string } = $props();
 
-  const HISTORY_SECONDS = 15 * 60;
+  const HISTORY_SECONDS = 15 * 60; // the period that the charts cover
 
   const status = watchSubscription(untrack(() => name));
   let samples = $state.raw<Sample[]>([]);
@@ -62,8 +62,9 @@
       );
   });
 
-  // Errors from loading the history are ignored. The status already shows the cause, such as an
-  // owner that does not respond.
+  // The node that owns the subscription keeps past samples, which are loaded as soon as there is an
+  // owner, and put before the live ones. An error is ignored, because the status already shows its
+  // cause, such as an owner that does not respond.
   const hasOwner = $derived(subscription !== undefined && subscription.Owner !== null);
   $effect(() => {
     if (!hasOwner) return;

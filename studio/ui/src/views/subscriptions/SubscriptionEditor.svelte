@@ -18,6 +18,7 @@
   import { changedProperties, toDraft } from "./draft";
   import { mayChange, subscriptionsPath, type Definition } from "./subscriptions";
 
+  // The subscription to edit; missing for a new one.
   let { saved }: { saved?: Definition } = $props();
 
   const original = toDraft(untrack(() => saved));
@@ -31,8 +32,10 @@
 
   const changes = $derived(changedProperties(draft, original));
   const isChanged = $derived(Object.keys(changes).length > 0);
-  const ready = $derived(mayChange(saved) && isChanged && draft.Query.trim() !== "");
+  const canSave = $derived(mayChange(saved) && isChanged && draft.Query.trim() !== "");
 
+  // markers holds the positions that the messages in queryErrors name, without duplicates. They
+  // apply only until the user edits the query.
   const markers = $derived.by((): ErrorMarker[] => {
     if (queryErrors.query !== draft.Query) return [];
     const positions = queryErrors.messages.map((text) => /line (\d+), column (\d+):? *(.*)/.exec(text)).filter((match) => match !== null);
@@ -51,7 +54,7 @@
   );
 
   async function save() {
-    if (busy || !ready) return;
+    if (busy || !canSave) return;
     const { Name, Query } = draft;
     busy = true;
     failure = null;
@@ -79,7 +82,7 @@
     </span>
     {#if mayChange(saved)}
       <span class="push soft small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
-      <button class="button main" form="subscription" disabled={busy || !ready}>Save</button>
+      <button class="button main" form="subscription" disabled={busy || !canSave}>Save</button>
     {:else}<span class="push tag" title="You can test changes, but not save them">Read-only</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}

@@ -18,11 +18,13 @@
     onResult,
   }: {
     draft: Draft;
-    position?: string | null; // the position of the saved subscription
+    // The change vector up to which the saved subscription has been processed.
+    position?: string | null;
+    // Called after each test, with the tested query and its error messages.
     onResult: (query: string, errors: string[]) => void;
   } = $props();
 
-  interface Result {
+  interface DocumentResult {
     id: string;
     json: string; // raw JSON, because JSON.parse would round long integers
     error?: string;
@@ -31,24 +33,28 @@
 
   interface TestResult {
     query: string;
-    results: Result[];
+    results: DocumentResult[];
     skipped: string[]; // the requested IDs that produced no result
     includes: string[]; // document IDs
-    scanned: number;
-    complete: boolean;
+    scanned: number; // the number of documents that the server examined
+    complete: boolean; // there were no more documents to examine
   }
 
   const SAMPLE_SIZE = 10;
 
+  // scope selects the documents to test: the first matches, the matches after the start point of
+  // the draft, or the documents listed in ids.
   let scope = $state<"first" | "start" | "ids">("first");
   let ids = $state(""); // one per line, because an ID may contain spaces and commas
   let result = $state.raw<TestResult | null>(null);
   let failure = $state.raw<unknown>(null);
-  let controller = $state.raw<AbortController | null>(null);
+  let controller = $state.raw<AbortController | null>(null); // set while a test is running
 
   $effect(() => () => controller?.abort());
 
-  function parseResult(json: string): Result {
+  // parseResult parses one result. A document for which the query failed has no @metadata, but the
+  // properties Id and Exception.
+  function parseResult(json: string): DocumentResult {
     const { "@metadata": metadata, Id, Exception } = JSON.parse(json);
     if (!metadata) return { id: Id, json, error: Exception, deleted: false };
     return { id: metadata["@id"], json, deleted: metadata["@deleted"] === true };

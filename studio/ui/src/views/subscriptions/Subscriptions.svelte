@@ -31,6 +31,8 @@
   } from "./subscriptions";
 
   const PAGE_SIZE = 50;
+  // ORDERS maps the URL parameter "sort" to a weight. The list is sorted by descending weight, and
+  // then by name, so a constant weight sorts by name alone.
   const ORDERS: Record<string, (subscription: Subscription) => number> = {
     "": urgency,
     name: () => 0,
@@ -39,6 +41,7 @@
   const collator = new Intl.Collator(undefined, { numeric: true });
 
   const polled = watchSubscriptions();
+  // samples holds the last few seconds of each subscription, by ID, to compute its delivery rate.
   let samples = $state.raw(new Map<number, Sample[]>());
   let deleting = $state.raw<Subscription | null>(null);
 

@@ -12,6 +12,8 @@
     return ms ? formatSeconds(ms / 1000) : "";
   };
 
+  // options holds a label and a text for each option that is set. "1 s" and "15 min" are the
+  // server's defaults for the retry delays.
   const options = $derived(
     [
       ["Webhook", definition.Webhook?.Url],

@@ -20,10 +20,12 @@
 
   let card: Card;
   let requestedStart = $state(0);
-  let dropping = $state<{ id?: string } | null>(null); // no ID means all workers
+  // Set while the dialog that confirms a drop is open; without an ID, all workers are dropped.
+  let dropping = $state<{ id?: string } | null>(null);
 
   const start = $derived(clampPageStart(requestedStart, PAGE_SIZE, subscription.Workers.length));
-  // the server would reconnect a webhook at once
+  // To drop a worker is to disconnect it. This is not offered for a webhook, whose worker runs in
+  // the server and would reconnect at once.
   const mayDrop = $derived(may("write") && !subscription.Webhook);
 
   async function drop() {

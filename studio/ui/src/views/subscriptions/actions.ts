@@ -19,8 +19,9 @@ export async function toggleDisabled(subscription: Subscription) {
 
 const IDS_PER_REQUEST = 1000; // also the page size for listing IDs
 
-// retryOrDiscard retries or discards the documents with the given IDs, or all documents of one
-// kind. It returns the number of documents affected.
+// retryOrDiscard retries or discards failed documents of the subscription name. selection is a list
+// of IDs, "Dead" for all dead letters, or "Retrying" for all documents that are waiting for a
+// retry. It returns the number of documents affected.
 export async function retryOrDiscard(
   name: string,
   action: "retry" | "discard",
@@ -29,7 +30,7 @@ export async function retryOrDiscard(
   const send = async (body: object): Promise<number> =>
     (await post(subscriptionsPath(`dead-letters/${action}`), { query: { name }, body })).Count;
   if (selection === "Dead") return send({ All: true });
-  // on the server, "All" covers only dead letters
+  // On the server, All covers only dead letters, so the waiting documents are sent by their IDs.
   const ids = selection === "Retrying" ? await retryingIds(name) : selection;
   let count = 0;
   for (let i = 0; i < ids.length; i += IDS_PER_REQUEST) count += await send({ Ids: ids.slice(i, i + IDS_PER_REQUEST) });
@@ -42,7 +43,8 @@ async function retryingIds(name: string): Promise<string[]> {
     const page = await get(subscriptionsPath("dead-letters"), { query: { name, state: "Retrying", start, pageSize: IDS_PER_REQUEST } });
     for (const { Id } of page.Results) ids.add(Id);
     start += page.Results.length;
-    // the total never grows, so the loop ends even if more documents keep failing
+    // The bound total is only ever lowered, so the loop ends even if TotalResults keeps growing
+    // because more documents fail.
     total = page.Results.length ? Math.min(total, page.TotalResults) : 0;
   }
   return [...ids];

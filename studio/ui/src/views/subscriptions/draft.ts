@@ -2,12 +2,15 @@
 
 import type { Definition } from "./subscriptions";
 
+// Draft holds the values of the form. Its capitalized fields have the names of the request
+// properties, and mean the same as in Definition; the others exist only in the form.
 export interface Draft {
   Name: string;
   Query: string;
+  // Where delivery starts; "keep" leaves the position of a saved subscription unchanged.
   start: "keep" | "beginning" | "now" | "time" | "vector";
-  time: string; // local time, in the format of its input
-  vector: string;
+  time: string; // for the start "time": local time, in the format of a datetime-local input
+  vector: string; // for the start "vector": a change vector
   MentorNode: string;
   PinToMentorNode: boolean;
   Deletes: boolean;
@@ -28,13 +31,15 @@ export function parseTimeSpan(span?: string | null): number | null {
   return Math.round(((+days * 24 + Number(hours)) * 3600 + Number(minutes) * 60 + Number(seconds)) * 1000) || null;
 }
 
+// formatTimeSpan is the inverse of parseTimeSpan. It formats null as the zero span, "00:00:00".
 export function formatTimeSpan(milliseconds: number | null): string {
   const ms = Math.round(milliseconds ?? 0);
   const days = Math.floor(ms / 86_400_000);
   return (days ? `${days}.` : "") + new Date(ms % 86_400_000).toISOString().slice(11, ms % 1000 ? 23 : 19);
 }
 
-// exampleCollection returns the largest collection that is not a system collection.
+// exampleCollection returns the largest collection that is not a system collection, or "Orders" if
+// there is none.
 export const exampleCollection = (collections: Record<string, number>) =>
   Object.entries(collections)
     .filter(([name]) => !name.startsWith("@"))
@@ -74,6 +79,8 @@ export function startPoint({ start, time, vector }: Draft): string | undefined {
   return { keep: undefined, beginning: "BeginningOfTime", now: "LastDocument", vector: vector.trim() }[start];
 }
 
+// toRequest returns all properties of the request that saves d. An option that is not set is sent
+// as zero or empty, so that it clears a saved value.
 function toRequest(d: Draft): Record<string, unknown> {
   const { Name, Query, MentorNode, Deletes, Delayed, Webhook: webhook } = d;
   return {

@@ -12,14 +12,17 @@ const GAP_SECONDS = 15;
 
 export interface Sample {
   at: number; // in Unix seconds
-  owner: string | null;
-  delivered: number;
+  owner: string | null; // the tag of the node that runs the subscription
+  delivered: number; // the cumulative number of delivered documents
   documents: number | null; // the lag in documents
   seconds: number | null; // the lag in seconds
-  rate: number | null; // in documents per second
+  // In documents per second; null if there is no earlier sample to compare with.
+  rate: number | null;
 }
 
-// appendSample returns the samples of the last keepSeconds, followed by a new sample for status.
+// appendSample returns the samples of the last keepSeconds, followed by a new sample for status. at
+// is the time of status, in Unix seconds. After a pause of more than GAP_SECONDS, it first inserts
+// a sample without values, which interrupts the lines of the charts.
 export function appendSample(
   samples: Sample[],
   status: Pick<Subscription, "Owner" | "Delivered" | "Lag">,
@@ -40,14 +43,16 @@ export function appendSample(
   if (last && at - last.at > GAP_SECONDS)
     return [...recent, { ...last, at: last.at + 1, documents: null, seconds: null, rate: null }, sample];
 
-  // The delivery count starts from a different number after a restart or a change of owner, so the
-  // rate must not span either.
-  let next = sample;
-  for (let i = recent.length - 1; i >= 0 && at - next.at < RATE_SECONDS; i--) {
+  // Walk back through the samples until they cover RATE_SECONDS, and compute the rate from the
+  // oldest one reached. The delivery count starts from a different number after a restart or a
+  // change of owner, so the walk stops at a different owner or at a count that has decreased. It
+  // also stops at a long pause between two samples.
+  let newer = sample;
+  for (let i = recent.length - 1; i >= 0 && at - newer.at < RATE_SECONDS; i--) {
     const old = recent[i]!;
-    if (old.owner !== sample.owner || old.delivered > next.delivered || next.at - old.at > GAP_SECONDS / 2) break;
+    if (old.owner !== sample.owner || old.delivered > newer.delivered || newer.at - old.at > GAP_SECONDS / 2) break;
     sample.rate = (sample.delivered - old.delivered) / (at - old.at);
-    next = old;
+    newer = old;
   }
   return [...recent, sample];
 }

@@ -7,8 +7,10 @@ export { defaultTarget } from "../../lib/code";
 const subscribeCommand = (target: ConnectionTarget) =>
   `rookery subscribe ${shellQuote(`${target.url}/${encodeURIComponent(target.database)}`)}${isSecured(target) ? " --cert client.pem --ca ca.pem" : ""}`;
 
+// watchCommand returns a shell command that prints the documents that match query as they arrive.
 export const watchCommand = (target: ConnectionTarget, query: string) => `${subscribeCommand(target)} ${shellQuote(query)}`;
 
+// The flag -N turns off curl's output buffering, so that documents appear as they arrive.
 const curlSnippet = (target: ConnectionTarget, name: string) =>
   curlPost(target, `subscriptions/stream?name=${encodeURIComponent(name)}`, "-sSNL");
 

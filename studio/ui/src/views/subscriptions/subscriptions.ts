@@ -21,24 +21,26 @@ export interface Definition {
   SubscriptionId: number;
   SubscriptionName: string;
   Query: string;
-  ChangeVectorForNextBatchStartingPoint: string | null;
-  MentorNode: string | null;
-  PinToMentorNode?: boolean;
+  ChangeVectorForNextBatchStartingPoint: string | null; // the position; null at the beginning
+  MentorNode: string | null; // the tag of the node that should preferably run the subscription
+  PinToMentorNode?: boolean; // no other node takes over while that node is unavailable
   Disabled: boolean;
   LastBatchAckTime: string | null;
-  Deletes?: boolean;
-  OrderBy?: string | null;
+  Deletes?: boolean; // deletions are sent too
+  OrderBy?: string | null; // documents with the same value in this field are processed in order
+  // A batch that is not acknowledged within this time is sent again.
   VisibilityTimeout?: string | null;
+  // The failed deliveries after which a document becomes a dead letter; 0 means no limit.
   Retries?: number;
-  RetryAfter?: string | null;
+  RetryAfter?: string | null; // the delay before the first retry; it doubles up to RetryAfterMax
   RetryAfterMax?: string | null;
-  Delayed?: boolean;
+  Delayed?: boolean; // each document is held back until its @refresh time
   Webhook?: Webhook | null;
 }
 
 export interface Worker {
   Id: string;
-  Strategy: string;
+  Strategy: string; // how the worker shares the subscription with others, such as "Concurrent"
   Protocol: string;
   Address: string;
   ConnectedAt: string;
@@ -47,16 +49,19 @@ export interface Worker {
   Waiting: boolean; // the worker is waiting for another one to disconnect
 }
 
+// Subscription is a Definition together with its live status.
 export interface Subscription extends Definition {
-  Owner: string | null;
-  OwnerReason: string;
+  Owner: string | null; // the tag of the node that runs the subscription
+  OwnerReason: string; // why that node was chosen, such as "by hash"
   State: "Running" | "Idle" | "NoWorker" | "Retrying" | "Disabled" | "Stopped";
-  Reason: string | null;
+  Reason: string | null; // explains State, unless it is obvious
+  // The documents still to process, and how long the oldest has waited; null if unknown. AtLeast
+  // means that the server stopped counting, so Documents is a lower bound.
   Lag: { Documents: number; AtLeast: boolean; Seconds: number } | null;
   Delivered: number;
   InFlight: number;
-  Retrying: number;
-  DeadLetters: number;
+  Retrying: number; // the number of failed documents that are waiting for a retry
+  DeadLetters: number; // the number of documents that have failed their last try
   Workers: Worker[];
   Errors: { At: string; Node: string; Id: string | null; Message: string }[];
 }
@@ -88,7 +93,8 @@ export const isNotFound = (e: unknown) => e instanceof ApiError && e.type === "S
 // requires admin access, because it makes the server send documents elsewhere.
 export const mayChange = (d?: Definition) => may(d?.Webhook ? "admin" : "write");
 
-// A subscription that is disabled with a reason was disabled by the server, not by a user.
+// isHalted reports whether a subscription is not running although no user has disabled it. A
+// subscription that is disabled with a Reason was disabled by the server.
 const isHalted = (s: Subscription) => s.State === "Stopped" || (s.State === "Disabled" && Boolean(s.Reason));
 
 // urgency is above 0 if a subscription needs attention. Higher is worse.

@@ -1,6 +1,6 @@
 <!--
-  A column of cards in a tab of a task view. If form is set, only administrators can edit its
-  inputs.
+  A column of cards in a tab of a task view. With the prop "form", the cards are laid out as a form,
+  whose inputs only administrators can edit.
 -->
 <script lang="ts">
   import type { Snippet } from "svelte";

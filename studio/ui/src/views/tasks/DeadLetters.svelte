@@ -4,15 +4,15 @@
 -->
 <script lang="ts" module>
   export interface DeadLetter {
-    Id: string;
-    Transform: string;
+    Id: string; // the ID of the document or message
+    Transform: string; // the name of the script
     ChangeVector: string;
-    Deleted: boolean;
-    Retrying: boolean;
-    Step: "Transform" | "Load";
+    Deleted: boolean; // the change that failed was the deletion of the document
+    Retrying: boolean; // the entry is waiting for a retry
+    Step: "Transform" | "Load"; // the script failed, or its output was refused
     Error: string;
-    Line: number | null;
-    Input: string | null;
+    Line: number | null; // the line of the error in the script
+    Input: string | null; // the input of the script
     FailedAt: string;
   }
 </script>
@@ -35,13 +35,15 @@
   import { apiPath, type Draft } from "./draft.svelte";
   import CardStack from "./CardStack.svelte";
 
+  // test starts a dry run of the script on a dead letter.
   let { draft, test }: { draft: Draft; test: (deadLetter: DeadLetter) => void } = $props();
 
   const PAGE_SIZE = 20;
   const [path, noun] = untrack(() => draft.kind) === "QueueSink" ? ["queue-sink", "message"] : ["etl", "document"];
 
   let start = $state(0);
-  // Without an ID, the action applies to all dead letters.
+  // dialog describes the open confirmation dialog. Without an ID, the action applies to all dead
+  // letters.
   let dialog = $state.raw<{ action: "retry" | "discard"; id?: string } | null>(null);
   let card: Card;
 
@@ -64,6 +66,8 @@
     await polled.refresh();
   }
 
+  // close ends an action: it closes the dialog, if one is open, and keeps the keyboard focus in the
+  // card.
   function close() {
     dialog = null;
     void tick().then(() => card?.keepFocus());

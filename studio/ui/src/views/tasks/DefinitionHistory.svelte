@@ -16,15 +16,18 @@
     Definition: Definition;
   }
 
-  let selected = $state(0);
+  let selected = $state(0); // an index into the earlier versions; 0 is the most recent of them
 
+  // The server lists the versions newest first, so the first version is the saved definition.
   const versions = $derived(get<{ Results: Version[] }>(apiPath("admin/tasks/history"), { query: { name: draft.saved.Name } }));
 
   // Scripts are split into lines, so that the diff marks only the lines that differ.
   const toDiffText = (d: Definition) =>
     JSON.stringify(toEditable(d), (name, value) => (name === "Script" && typeof value === "string" ? value.split(/\r?\n/) : value), 2);
 
-  function restore({ Definition }: Version) {
+  // loadIntoEditor replaces the draft with an earlier definition, but keeps the task's present
+  // name. It switches to the first tab, and saves nothing.
+  function loadIntoEditor({ Definition }: Version) {
     draft.current = toEditable({ ...structuredClone(Definition), Name: draft.name });
     setQuery({ tab: null });
     showToast("The earlier definition is in the editor. Save to use it.");
@@ -42,7 +45,7 @@
             {#each earlier as { Etag, At }, i (Etag)}<option value={i}>{formatTime(At)}</option>{/each}
           </select>
         </label>
-        <button class="button" onclick={() => restore(version)}>Load into the editor</button>
+        <button class="button" onclick={() => loadIntoEditor(version)}>Load into the editor</button>
       </div>
       <DiffView
         before={toDiffText(version.Definition)}

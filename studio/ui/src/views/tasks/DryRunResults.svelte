@@ -1,6 +1,7 @@
 <!--
-  The result area of a dry run. It shows a placeholder before the first run, and a note if the
-  script has changed since the run.
+  The result area of a dry run, which runs a script without sending or storing anything. It shows a
+  placeholder before the first run, and a note if the input, such as the script, has changed since
+  the run.
 -->
 <script lang="ts" generics="T">
   import type { Snippet } from "svelte";
@@ -8,6 +9,8 @@
   import { errorMessage } from "../../lib/api";
   import type { TestRun } from "./test-run.svelte";
 
+  // inputKey identifies the input as it is now, whereas testRun.inputKey identifies the input of
+  // the last run. summary renders the status line of a result, and details everything below it.
   let {
     testRun,
     inputKey,

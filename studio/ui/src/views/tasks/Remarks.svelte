@@ -1,6 +1,7 @@
 <!--
-  Explains the state of a task and its consequences: the next retry, dead letters, retained
-  tombstones and the last error.
+  Explains the state of a task and its consequences: the next retry, the last error, dead letters
+  (items that the task failed to process and has set aside), and tombstones that the database
+  retains until the task has sent those deletes.
 -->
 <script lang="ts">
   import { formatAgo, parseTimestamp, pluralize } from "../../lib/format";
@@ -9,10 +10,13 @@
   import { taskKind, taskLink } from "./kinds";
   import type { Row } from "./tasks";
 
-  let { row, now }: { row: Row; now: number } = $props();
+  let { row, now }: { row: Row; now: number } = $props(); // now is in Unix milliseconds
 
   const { Details: details, LastError: error } = $derived(row.task);
   const waitSeconds = $derived(details?.NextTry ? Math.ceil((parseTimestamp(details.NextTry) - now) / 1000) : null);
+  // An urgency of 2 means that the task is failing or halted (see TaskHealth). If such a task has
+  // no reason of its own, its last error is shown as the reason. For any other task, the last error
+  // is only a small note at the end.
   const reason = $derived(row.reason || (row.urgency === 2 ? (error?.Message ?? "") : ""));
 </script>
 

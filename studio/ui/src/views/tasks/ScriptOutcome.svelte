@@ -5,6 +5,9 @@
 
   import { errorText, type ScriptError } from "./test-run.svelte";
 
+  // title names the document or message. text summarizes what the script produced, such as "3
+  // rows", and is replaced by the error if there is one. output holds the lines that the script
+  // logged.
   let { title, text, error, output }: { title: string; text: string; error: ScriptError | null; output: string[] | null } = $props();
 </script>
 

@@ -23,26 +23,30 @@
     dryRunPanel,
   }: {
     scripts: Definition[];
-    selected: number;
-    // set while another tab is shown, which preserves the dry run and the undo history
+    selected: number; // the index of the script in the editor
+    // hidden is true while another tab of the task is shown. The component is hidden instead of
+    // being removed, so that the result of the dry run and the undo history are preserved.
     hidden: boolean;
-    noun: string; // for example "transform"
+    noun: string; // what the labels call a script, for example "transform"
     help: string; // the page of the manual that lists the available functions
-    hint?: string;
-    markers: ErrorMarker[];
-    createNew: () => Definition | Promise<Definition>;
-    run: () => void;
-    source: Snippet<[Definition]>;
-    below?: Snippet;
+    hint?: string; // the placeholder of the empty editor
+    markers: ErrorMarker[]; // the errors to mark in the selected script
+    createNew: () => Definition | Promise<Definition>; // returns the script that "Add" appends
+    run: () => void; // starts the dry run
+    source: Snippet<[Definition]>; // the inputs for the collections or queues that a script reads
+    below?: Snippet; // shown below the editor
     dryRunPanel: Snippet;
   } = $props();
 
   const script = $derived(scripts[selected]);
 
+  // Keep the selection in range when scripts are removed.
   $effect(() => {
     if (selected > 0 && selected >= scripts.length) selected = Math.max(0, scripts.length - 1);
   });
 
+  // add appends a new script and selects it. If its name is taken, ignoring case, add appends "-2",
+  // "-3" and so on to the name.
   async function add() {
     const created = await createNew();
     let Name = created.Name;

@@ -1,6 +1,7 @@
 <!--
-  The target of a task, with a connecting line. The line is solid while data flows, dashed while the
-  task is failing, and dotted while it is idle.
+  The target of a task, with an arrow for the direction in which data flows. The line of the arrow
+  is solid while data flows, dashed while the task is failing or halted (see TaskHealth in
+  tasks.ts), and dotted otherwise, for example while the task is idle or paused.
 -->
 <script lang="ts">
   import type { Target } from "./targets";

@@ -14,6 +14,9 @@
   import { taskKind } from "./kinds";
   import { isBackup, isOngoing, isSubscription, qualifiedName, type Task } from "./tasks";
 
+  // label names the task in the accessible labels of the buttons. With compact, the pause button
+  // shows only its icon. onChange is called after every successful action except a deletion, which
+  // calls onDeleted.
   let {
     task,
     label = task.Name,
@@ -22,21 +25,27 @@
     onDeleted = onChange,
   }: { task: Task; label?: string; compact?: boolean; onChange: () => unknown; onDeleted?: () => unknown } = $props();
 
+  // restarting and assigning hold the inputs of the restart dialog and the owner dialog, and are
+  // null while their dialog is closed. tags lists the nodes to choose from. node is the preferred
+  // node, or "" to let the cluster choose. deleting is true while the confirmation is open.
   let restarting = $state<{ from: string } | null>(null);
   let assigning = $state<{ tags: string[]; node: string; pin: boolean } | null>(null);
   let deleting = $state(false);
 
   const verb = $derived(task.Paused ? "Resume" : "Pause");
   const group = $derived(taskKind(task).group);
-  // Replication and queue sinks resume from the state of the other side, whatever position the task
-  // has stored.
+  // The menu offers no restart for three groups. The server refuses to restart a backup task. A
+  // replication task or a queue sink resumes at the position that the other database or the broker
+  // has recorded. (The API and the CLI can restart a queue sink for Kafka.)
   const canRestart = $derived(!["Backups", "Replication", "Queue sinks"].includes(group));
   const items = $derived([
     ...(canRestart ? [{ title: "Restart…", run: () => (restarting = { from: "" }) }] : []),
-    { title: "Choose owner…", run: chooseOwner },
+    { title: "Choose owner…", run: openOwnerDialog },
     ...(group === "Maintenance" ? [] : [{ title: "Delete…", danger: true, run: () => (deleting = true) }]),
   ]);
 
+  // sendAction posts an action, such as "pause", for the task. On success, it shows a notification
+  // that ends in pastTense, such as "paused", and closes the open dialog.
   async function sendAction(action: string, pastTense: string, query: Query = {}) {
     await post(databasePath(task.Database, `admin/tasks/${action}`), { query: { name: qualifiedName(task), ...query } });
     notifySuccess(`${task.Name} ${pastTense}.`);
@@ -49,7 +58,9 @@
     sendAction(action, `${action}d`).catch((e) => notifyError(e, `Couldn't ${action} ${task.Name}`));
   }
 
-  async function chooseOwner() {
+  // openOwnerDialog offers the nodes that the topology of the database lists, and the present
+  // preferred node even if the topology omits it.
+  async function openOwnerDialog() {
     try {
       const { Nodes } = await get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: task.Database } });
       const tags = [...new Set([...Nodes.map((n) => n.ClusterTag), task.PreferredNode ?? []].flat())].sort();

@@ -1,10 +1,14 @@
-<!-- The status of a task or one of its transforms, and its delivery guarantee. -->
+<!--
+  Shows the status and the delivery guarantee of a task, or of one transform of an ETL task. A
+  transform is one of the scripts of the task, and has its own status.
+-->
 <script lang="ts">
   import { formatAgo, formatCount, formatTime } from "../../lib/format";
   import CollapsibleError from "../subscriptions/CollapsibleError.svelte";
   import Lag from "./Lag.svelte";
   import { GUARANTEES, type Details, type Task } from "./tasks";
 
+  // now is in Unix milliseconds.
   let { status, now }: { status: Partial<Details> & Pick<Task, "Lag" | "Processed" | "LastError">; now: number } = $props();
 
   const guarantee = $derived(GUARANTEES[status.Guarantee ?? ""]);

@@ -35,11 +35,13 @@
     panel,
   }: {
     draft: Draft;
-    tabs: Record<string, string>; // tab titles, by key
+    tabs: Record<string, string>; // tab titles, by the value of the URL parameter "tab"
     savedTabs?: Record<string, string>; // the tabs that appear only once the task is saved
     check?: () => Promise<TestReport[]>; // replaces the connection string test with a more thorough one
     onConnectionSelected?: (connection: Connection) => void;
     onSaveError?: (e: unknown) => void; // called when the server rejects a save
+    // panel renders the content of a tab. row is the status of the task, and is undefined until the
+    // task is saved and its status has arrived.
     panel: Snippet<[tab: string, row: Row | undefined]>;
   } = $props();
 
@@ -55,8 +57,12 @@
     draft.id ? { ...tabs, ...savedTabs, ...(may("admin") && { history: "History" }) } : tabs,
   );
   const tab = $derived(Object.keys(tabTitles).find((key) => key === currentRoute.query.tab) ?? Object.keys(tabTitles)[0]!);
+  // A new task can be saved at any time. An existing task needs a change, and its status must have
+  // arrived, because Draft.save takes the paused state and the preferred node from the status.
   const canSave = $derived(!busy && (draft.id ? draft.isChanged && polled.value !== null : true));
 
+  // When the task starts or stops needing attention, update the badge in the menu without waiting
+  // for its next poll.
   const urgency = $derived(row?.urgency);
   $effect(() => {
     if (urgency !== undefined) untrack(refreshAttention);
@@ -74,6 +80,7 @@
     try {
       await draft.save(row?.task);
       notifySuccess(`${draft.name} saved.`);
+      // Put the saved name into the URL, unless the user has left the view during the save.
       if (currentRoute.view === kind.view) setQuery({ type: draft.kind, name: draft.name });
       await polled.refresh();
     } catch (e) {
@@ -83,6 +90,8 @@
     busy = false;
   }
 
+  // leave returns to the task list after the task was deleted, without asking about unsaved
+  // changes.
   function leave() {
     guardUnsaved(undefined);
     navigate(link("tasks"));

@@ -1,4 +1,4 @@
-<!-- Loads the task named in the URL into an editor. Without a name, it starts a new task. -->
+<!-- Loads the task named in the URL into an editor. Without a name, it opens a new draft. -->
 <script lang="ts">
   import { untrack, type Snippet } from "svelte";
 
@@ -9,8 +9,12 @@
   import { Draft, type Definition } from "./draft.svelte";
   import { TASK_KINDS } from "./kinds";
 
+  // createNew returns the initial definition of a new task of the given type. editor renders the
+  // draft once it is loaded.
   let { createNew, editor }: { createNew: (kind: string) => Definition | Promise<Definition>; editor: Snippet<[Draft]> } = $props();
 
+  // A view can edit several task types, such as all ETL types. The URL parameter "type" selects one
+  // of them.
   const kinds = Object.keys(TASK_KINDS).filter((kind) => TASK_KINDS[kind]!.view === currentRoute.view);
   const kind = $derived(kinds.find((k) => k === currentRoute.query.type) ?? kinds[0]!);
   const name = $derived(currentRoute.query.name ?? "");
@@ -20,9 +24,10 @@
 
   $effect(() => {
     const requested = { kind, name };
-    // the open draft was just saved under this name
+    // Saving a new or renamed task puts its name into the URL. The open draft is already that task,
+    // so it is not loaded again.
     if (untrack(() => draft?.kind === kind && draft.name === name)) return;
-    let isCurrent = true;
+    let isCurrent = true; // false once the URL names another task, or the view is closed
     draft = failure = null;
     untrack(async () =>
       requested.name ? Draft.load(requested.kind, requested.name) : new Draft(requested.kind, await createNew(requested.kind)),

@@ -14,6 +14,9 @@
   import { describeTask, describeTarget, type TaskInfo } from "./targets";
   import type { Row } from "./tasks";
 
+  // info holds the definition of the task, and is missing in the list for all databases. now is in
+  // Unix milliseconds. singleDatabase is false in the list for all databases, where each row also
+  // names its database.
   let {
     row,
     info,
@@ -25,13 +28,18 @@
   const task = $derived(row.task);
   const kind = $derived(taskKind(task));
   const id = $derived(task.TaskId ?? 0);
+  // For a replication hub, hub polls the connected sinks, and sinks holds the names of their
+  // databases. For all other tasks, both are undefined.
   const hub = untrack(() => (task.Kind === "PullReplicationAsHub" ? watchSinks(task.Database, () => id) : undefined));
   const sinks = $derived(hub?.value?.OngoingTasks.map((s) => s.DestinationDatabase));
   const target = $derived(describeTarget(row, info, sinks));
+  // The line is dashed if the task is failing or halted (an urgency of 2), and solid if data flows.
+  // A running hub without sinks transfers nothing, so its line is dotted.
   const lineStyle = $derived(row.urgency === 2 ? "dashed" : row.state === "Running" && sinks?.length !== 0 ? "solid" : "dotted");
 
-  // The format of a position depends on the task type. Timestamps are formatted like all other
-  // times.
+  // A position says how far a task has come, in a format that depends on the task type. If it is a
+  // timestamp, it is formatted like all other times in the Studio. Any other position is shown as
+  // it is.
   const formatPosition = (position: string) => (/^\d{4}-\d\d-\d\dT/.test(position) ? formatTime(position) : position);
 </script>
 

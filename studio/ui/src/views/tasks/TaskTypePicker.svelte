@@ -4,8 +4,11 @@
   import { may } from "../../lib/session.svelte";
   import { TASK_KINDS } from "./kinds";
 
+  // EDITORS holds the path of the editor for the task types whose view (TaskKind.view) is not their
+  // editor.
   const EDITORS: Record<string, string> = { Subscription: "subscription-editor", Backup: "backup-schedule" };
 
+  // Only the types with a description are created here (see TaskKind.description).
   const offered = $derived(
     Object.entries(TASK_KINDS).filter(([type, k]) => k.description && may(type === "Subscription" ? "write" : "admin")),
   );

@@ -28,6 +28,8 @@
   const PAGE_SIZE = 50;
   const DEFINITIONS_POLL_MS = 10_000; // polling interval for task definitions, which rarely change
 
+  // database is "" in the list for all databases. That list shows only the status of the tasks: it
+  // loads neither the status of subscriptions nor the definitions (infos).
   const database = currentRoute.database;
   const polled = new Polled<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
   const subscriptions = database ? watchSubscriptions() : undefined;
@@ -41,27 +43,32 @@
   const infoByName = $derived(new Map(infos?.value?.OngoingTasks.map((i) => [`${i.TaskType}/${i.TaskName}`, i])));
   const findInfo = ({ task }: Row) => infoByName.get(`${task.Kind}/${task.Name}`);
 
+  // The URL parameter "kind" holds one of GROUPS, not a task type. The empty group stands for all
+  // tasks.
   const { kind = "", filter = "" } = $derived(currentRoute.query);
   const rowsInGroup = (group: string) => allRows.filter((r) => !group || taskKind(r.task).group === group);
   const groups = $derived(["", ...GROUPS].filter((group) => group === kind || rowsInGroup(group).length > 0));
-  const rows = $derived(rowsInGroup(kind).filter(matches));
+  const rows = $derived(rowsInGroup(kind).filter(matchesFilter));
   const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, rows.length));
   const pageRows = $derived(rows.slice(start, start + PAGE_SIZE));
 
-  function matches(row: Row) {
+  function matchesFilter(row: Row) {
     const target = describeTarget(row, findInfo(row));
     const { Name, Database, ConnectionString } = row.task;
     const texts = [Name, database ? "" : Database, ConnectionString, describeTask(row, findInfo(row)), target?.title, target?.text];
     return texts.some((text) => text?.toLowerCase().includes(filter.trim().toLowerCase()));
   }
 
-  // headingAt returns the heading above row i of the page, or "". Headings appear only while some
-  // task needs attention.
+  // headingAt returns the heading above row i of the page, or "". The rows that need attention
+  // (urgency > 0) are sorted first, and there are no headings unless the list has such a row. A
+  // heading is shown above the first row of the page, and above the first row that needs no
+  // attention.
   function headingAt(i: number) {
     if (!rows[0]!.urgency || (i > 0 && !pageRows[i - 1]!.urgency === !pageRows[i]!.urgency)) return "";
     return pageRows[i]!.urgency ? "Need attention" : "All others";
   }
 
+  // Keep the badge in the menu consistent with this list.
   $effect(() => {
     if (database && polled.value) attention.count = allRows.filter((r) => r.urgency).length;
   });

@@ -1,11 +1,15 @@
-<!-- An input for a property of a definition that is a time span, such as "1.00:00:00". -->
+<!--
+  An input for a time span in a task definition. The value has the form "1.00:00:00" (one day), and
+  is null when the input is empty.
+-->
 <script lang="ts">
   import { parseTimeSpan, formatTimeSpan } from "../subscriptions/draft";
   import DurationInput from "../subscriptions/DurationInput.svelte";
 
   let { label, placeholder, value = $bindable() }: { label: string; placeholder: string; value: string | null | undefined } = $props();
 
-  // DurationInput writes its value when it mounts, which must not count as a change.
+  // DurationInput writes its value back when it mounts. set ignores a duration that is unchanged,
+  // because formatting it again could yield another string, and the draft would count as edited.
   function set(ms: number | null) {
     if (ms !== parseTimeSpan(value)) value = ms ? formatTimeSpan(ms) : null;
   }

@@ -1,4 +1,5 @@
-// Counts the tasks of the current database that need attention, for the badge in the menu.
+// Counts the tasks of the current database that need attention, for the badge in the menu. A task
+// needs attention if it is failing, is halted or has dead letters (see TaskHealth.urgency).
 
 import { get, databasePath } from "../../lib/api";
 import { isSubscription, withHealth, type TaskList } from "./tasks";
@@ -6,12 +7,14 @@ import { isSubscription, withHealth, type TaskList } from "./tasks";
 // The interval is long, because the server measures the lag of every task for each response.
 const POLL_MS = 15_000;
 
-// The tasks view also sets the count, because it polls more often.
+// attention holds the count. Tasks.svelte sets it too, because that view polls more often than
+// watchAttention and so has a more recent value.
 export const attention = $state({ count: 0 });
 
-let refreshNow: (() => unknown) | undefined;
+let refreshNow: (() => unknown) | undefined; // set while watchAttention is active
 
-// refreshAttention refreshes the count at once. A view calls it when it sees its task change.
+// refreshAttention refreshes the count at once. TaskLayout calls it when the urgency of the open
+// task changes.
 export const refreshAttention = () => void refreshNow?.();
 
 // watchAttention keeps the count up to date until the returned function is called.
@@ -25,7 +28,8 @@ export function watchAttention(database: string): () => void {
     attention.count = withHealth(Tasks, subscriptions).filter((r) => r.urgency).length;
   }
 
-  // Errors are ignored, because App reports an unreachable server.
+  // Nothing is loaded while the browser tab is hidden. Errors are ignored, because App.svelte
+  // already reports an unreachable server.
   const tick = () => document.hidden || load().catch(() => {});
   const timer = setInterval(tick, POLL_MS);
   refreshNow = tick;

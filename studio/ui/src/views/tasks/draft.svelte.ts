@@ -1,21 +1,27 @@
-// The draft of an ETL task, a queue sink or a replication task. Editors modify the object that the
-// server sent, so properties that they don't know are preserved.
+// A draft is the definition of an ETL task, a queue sink or a replication task while it is being
+// edited. The editors modify a copy of the object that the server sent, so properties that the
+// Studio does not know are preserved.
 
 import { get, databasePath, post, put } from "../../lib/api";
 import { currentRoute } from "../../lib/router.svelte";
 import type { Task } from "./tasks";
 
+// Definition is the JSON definition of a task, or a part of one, such as a script.
 export type Definition = Record<string, any>;
 
+// apiPath returns the path of a route of the current database.
 export const apiPath = (rest: string) => databasePath(currentRoute.database, rest);
 
-// The properties that are set by task actions, not in the editor.
+// The properties of a stored definition that the editor does not change. The server assigns TaskId,
+// and the others are set by pausing the task or choosing its owner. MentorNode is the preferred
+// node, and is unrelated to the mentor of a replica.
 const TASK_STATE_PROPERTIES = ["TaskId", "Disabled", "MentorNode", "PinToMentorNode"];
 
 const isBlank = (value: unknown) => value === null || value === "" || value === false || (Array.isArray(value) && value.length === 0);
 
-// canonicalJson is equal for equivalent definitions, so that checking and then clearing a checkbox
-// is not a change.
+// canonicalJson returns the same string for equivalent definitions: it sorts the properties, and
+// omits those with a blank value. Checking and then clearing a checkbox, which turns a missing
+// property into false, is therefore not a change.
 const canonicalJson = (d: Definition) =>
   JSON.stringify(d, (_, value) =>
     value?.constructor === Object
@@ -31,13 +37,15 @@ const canonicalJson = (d: Definition) =>
 export function toEditable(stored: Definition): Definition {
   const d = Object.fromEntries(Object.entries(stored).filter(([name]) => !TASK_STATE_PROPERTIES.includes(name)));
   if (d.EtlType === "Sql") d.QuoteTables ??= true;
-  if (d.EtlType === "Olap") d.RunFrequency ||= "0 * * * *";
+  if (d.EtlType === "Olap") d.RunFrequency ||= "0 * * * *"; // every hour, in cron syntax
   for (const list of ["Transforms", "Scripts"]) {
     if (d[list]) d[list] = d[list].map((s: Definition, i: number) => ({ ...s, Name: s.Name || `Script #${i + 1}` }));
   }
   return d;
 }
 
+// saveDefinition creates a task if body.TaskId is 0, and otherwise updates it. The default case
+// covers all ETL types.
 function saveDefinition(kind: string, body: Definition) {
   const query = { id: body.TaskId || null };
   switch (kind) {
@@ -59,11 +67,12 @@ async function loadDefinition(kind: string, name: string) {
   return { id: TaskId as number, definition: toEditable({ ...Configuration, Name: TaskName }) };
 }
 
+// Draft holds the definition of one task, as it is in the editor and as it is on the server.
 export class Draft {
-  readonly kind: string;
-  current = $state<Definition>({});
-  saved = $state.raw<Definition>({}); // for a new task, the initial definition
-  id = $state(0); // 0 until the task is saved
+  readonly kind: string; // the task type, a key of TASK_KINDS
+  current = $state<Definition>({}); // the definition in the editor
+  saved = $state.raw<Definition>({}); // the stored definition; for a new task, the initial one
+  id = $state(0); // the ID of the task; 0 until the task is saved
 
   constructor(kind: string, definition: Definition, id = 0) {
     [this.kind, this.id, this.saved, this.current] = [kind, id, definition, structuredClone(definition)];
@@ -83,13 +92,15 @@ export class Draft {
     return canonicalJson(this.current) !== canonicalJson(this.saved);
   }
 
-  // save preserves the task's current paused state and node assignment, which may have changed
-  // since the editor was opened.
+  // save sends the edited definition to the server. task is the latest status of the task, or
+  // undefined for a new task. The paused state and the preferred node are taken from it, because
+  // they may have changed since the editor was opened.
   async save(task: Task | undefined) {
     const sent = { ...$state.snapshot(this.current), Name: this.current.Name.trim() };
     const taskState = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
     const { TaskId } = await saveDefinition(this.kind, { ...sent, ...taskState, TaskId: this.id });
-    // Reload the definition, because the server returns it with masks in place of secrets.
+    // Reload the definition, because the stored form differs from the one that was sent: the server
+    // returns masks in place of secrets.
     const { definition } = await loadDefinition(this.kind, sent.Name).catch(() => ({ definition: sent }));
     // Show the stored definition, unless the user has edited the draft in the meantime.
     if (canonicalJson({ ...this.current, Name: sent.Name }) === canonicalJson(sent)) this.current = structuredClone(definition);

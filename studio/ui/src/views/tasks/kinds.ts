@@ -1,4 +1,4 @@
-// The task types, with the title and the view of each.
+// The task types, with the title and the view of each. The API calls the type of a task its Kind.
 
 import Archive from "@lucide/svelte/icons/archive";
 import ArrowLeftRight from "@lucide/svelte/icons/arrow-left-right";
@@ -11,16 +11,18 @@ import { link } from "../../lib/router.svelte";
 import { may, type Permission } from "../../lib/session.svelte";
 import type { Task } from "./tasks";
 
+// GROUPS are the categories by which the task list can be filtered. Maintenance holds the tasks
+// that the server derives from a database's configuration, such as expiration.
 export const GROUPS = ["ETL", "Queue sinks", "Replication", "Subscriptions", "Backups", "Maintenance"] as const;
 
 export interface TaskKind {
   title: string;
   group: (typeof GROUPS)[number];
   icon: typeof Send;
-  view: string; // the path of its view
+  view: string; // the path of the view that shows such a task, or "" if there is none
   needs?: Permission; // the permission required to open the view, if more than "read"
-  connection?: string; // the type of its connection string
-  description?: string; // set for the types that "New task" offers
+  connection?: string; // the type of connection string that such a task uses, if any
+  description?: string; // shown by "New task", which offers only the types that have one
 }
 
 const etl = (title: string, connection: string, description: string): TaskKind => ({
@@ -41,6 +43,8 @@ const replication = (title: string, description: string, connection?: string): T
 });
 const maintenance = (title: string, view: string): TaskKind => ({ title, group: "Maintenance", icon: CalendarClock, view });
 
+// TASK_KINDS holds the task types by Task.Kind. "keeping" is the path of the view for revisions and
+// expiration.
 export const TASK_KINDS: Record<string, TaskKind> = {
   RavenEtl: etl("Database ETL", "Raven", "Documents in another Rookery or RavenDB database"),
   SqlEtl: etl("SQL ETL", "Sql", "Rows in PostgreSQL, MySQL, MariaDB or SQL Server"),
@@ -79,6 +83,8 @@ export const TASK_KINDS: Record<string, TaskKind> = {
   ConflictResolution: maintenance("Resolves conflicts by script", "conflicts"),
 };
 
+// taskKind returns the type of a task, which it looks up by Kind and then by Name. A task of an
+// unknown type is treated as a maintenance task without a view.
 export const taskKind = (t: Task): TaskKind => TASK_KINDS[t.Kind] ?? TASK_KINDS[t.Name] ?? maintenance(t.Kind, "");
 
 // taskLink returns the URL of a task's view, or "" if there is none that the user may open.
@@ -89,7 +95,8 @@ export function taskLink(t: Task, tab = ""): string {
   return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
 }
 
-// taskTabs returns the task-related views of a database that the user may open.
+// taskTabs returns the titles, by path, of the task-related views of a database that the user may
+// open.
 export const taskTabs = (): Record<string, string> => ({
   tasks: "All tasks",
   ...(may("admin") && { "connection-strings": "Connection strings", definitions: "Definitions" }),

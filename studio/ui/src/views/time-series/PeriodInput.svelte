@@ -2,9 +2,11 @@
 <script lang="ts">
   import { UNITS, VALUE_MAX, type Period } from "./policies";
 
-  // allowForever adds the option "forever"
+  // allowForever adds "forever" to the units.
   let { period = $bindable(), label, allowForever = false }: { period: Period; label: string; allowForever?: boolean } = $props();
 
+  // syncCount adapts the count to a newly selected unit: "forever" has no count, and any other unit
+  // gets the count 1 if it has none.
   const syncCount = () => (period.count = period.unit === "forever" ? null : (period.count ?? 1));
 </script>
 

@@ -1,4 +1,7 @@
-<!-- Edits the retention and rollup policies for the time series of one collection. -->
+<!--
+  Edits the policies for the time series of one collection: how long raw entries are kept, and the
+  rollups, each of which aggregates the entries per interval into another time series.
+-->
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 
@@ -7,6 +10,8 @@
   import PeriodInput from "./PeriodInput.svelte";
   import { nextRollup, type Collection } from "./policies";
 
+  // error is the reason why the server rejected these policies, or "". remove removes all policies
+  // of the collection from the form.
   let { collection = $bindable(), error, remove }: { collection: Collection; error: string; remove: () => void } = $props();
 
   const scrollIntoView = (message: HTMLElement) => message.scrollIntoView({ block: "nearest" });

@@ -12,14 +12,19 @@
   import Policies from "./Policies.svelte";
 
   const configuration = new Configuration({ path: "timeseries", toDraft, toStored });
-  let pendingDeletions = $state.raw<string[]>([]); // the deletions that the user has to confirm
-  let submittedCollections = $state.raw<string[]>([]); // the collections of the last save, as JSON
+  // Descriptions of the entries that the new retention would delete. While the list is not empty, a
+  // dialog asks the user to confirm the save.
+  let pendingDeletions = $state.raw<string[]>([]);
+  // The policies of each collection at the last attempt to save, as JSON. They show whether a
+  // collection has been edited since the server rejected it.
+  let submittedCollections = $state.raw<string[]>([]);
 
   const message = $derived(configuration.failure ? errorMessage(configuration.failure) : "");
   const errorPrefix = (collection: string) => `collection ${JSON.stringify(collection)}: `;
 
-  // The server's error starts with the collection whose policies it rejected. The error is shown at
-  // that collection until its policies are edited.
+  // collectionError returns the error to show at a collection, or "". The server's error starts
+  // with the name of the collection whose policies it rejected, and is shown at that collection
+  // until the user edits them. "rawpolicy" is the server's name for the retention of raw entries.
   function collectionError(collection: Collection): string {
     const prefix = errorPrefix(collection.name);
     if (!message.startsWith(prefix) || !submittedCollections.includes(JSON.stringify(collection))) return "";
@@ -27,6 +32,8 @@
     return `${text[0]!.toUpperCase()}${text.slice(1)}.`;
   }
 
+  // validateAndSave scrolls to the first error if any named values are invalid. Otherwise it saves,
+  // or asks for confirmation first if the new configuration would delete entries.
   function validateAndSave() {
     const draft = configuration.draft!;
     if (draft.namedValues.some((_, i) => validateNames(draft.namedValues, i))) {

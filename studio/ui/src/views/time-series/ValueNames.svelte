@@ -1,4 +1,7 @@
-<!-- Edits the names of the values of one time series. -->
+<!--
+  Edits the named values of one time series. Each entry of a time series holds one or more numbers,
+  and the names, such as Latitude and Longitude, label these numbers by position.
+-->
 <script lang="ts">
   import { may } from "../../lib/session.svelte";
   import { currentDatabase } from "../../lib/state.svelte";

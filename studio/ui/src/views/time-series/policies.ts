@@ -3,6 +3,7 @@
 import { pluralize } from "../../lib/format";
 import { spanToDays, daysToSpan } from "../revisions-expiration/policies";
 
+// TimeValue is a period in the format of the server. The unit "None" means forever.
 interface TimeValue {
   Value: number;
   Unit: "None" | "Second" | "Month";
@@ -14,13 +15,17 @@ interface Policy {
   AggregationTime?: TimeValue;
 }
 
+// Stored is the configuration in the format of the server. RawPolicy sets the retention of the raw
+// entries, and Policies are the rollups. NamedValues holds the names of the values by collection,
+// and then by time series.
 export interface Stored {
   Collections?: Record<string, { Disabled?: boolean; RawPolicy?: Policy | null; Policies?: Policy[] | null }> | null;
   NamedValues?: Record<string, Record<string, string[] | null> | null> | null;
   PolicyCheckFrequency?: string | null; // a time span, such as "00:30:00"
 }
 
-// The units of the form, largest first. The server counts in seconds or months.
+// UNITS are the units of the form, largest first, each with its length in one of the server's two
+// units, seconds and months.
 export const UNITS = {
   year: { Unit: "Month", Value: 12 },
   month: { Unit: "Month", Value: 1 },
@@ -31,20 +36,22 @@ export const UNITS = {
 } as const;
 export type Unit = keyof typeof UNITS;
 
-export const VALUE_MAX = 2 ** 31 - 1; // in seconds or months
-export const NAMES_MAX = 32; // the maximum number of values in an entry
+export const VALUE_MAX = 2 ** 31 - 1; // the largest TimeValue.Value, in seconds or months
+export const NAMES_MAX = 32; // one name for each value that a time series entry can have
 
 export interface Period {
-  count: number | null;
+  count: number | null; // null if the unit is "forever" or the input is empty
   unit: Unit | "forever";
 }
 
+// A Rollup aggregates the entries of each interval into one entry of another time series.
 export interface Rollup {
   name: string;
   interval: Period;
   retention: Period;
 }
 
+// Collection holds the policies for the time series of one collection.
 export interface Collection {
   name: string;
   enabled: boolean;
@@ -55,9 +62,10 @@ export interface Collection {
 export interface NamedValues {
   collection: string;
   series: string;
-  values: string[];
+  values: string[]; // the names of an entry's values, in order
 }
 
+// Draft is the configuration as the form edits it.
 export interface Draft {
   collections: Collection[];
   namedValues: NamedValues[];
@@ -66,6 +74,7 @@ export interface Draft {
 
 export const forever = (): Period => ({ count: null, unit: "forever" });
 
+// toPeriod expresses v in the largest unit that divides it. A missing v means forever.
 function toPeriod(v: TimeValue | undefined): Period {
   const unit = (Object.keys(UNITS) as Unit[]).find((u) => UNITS[u].Unit === v?.Unit && v.Value % UNITS[u].Value === 0);
   return unit ? { count: v!.Value / UNITS[unit].Value, unit } : forever();
@@ -74,6 +83,8 @@ function toPeriod(v: TimeValue | undefined): Period {
 const toTimeValue = ({ count, unit }: Period): TimeValue =>
   unit === "forever" ? { Value: VALUE_MAX, Unit: "None" } : { Value: (count ?? 0) * UNITS[unit].Value, Unit: UNITS[unit].Unit };
 
+// toDraft converts the configuration for the form. The check interval is converted through days, of
+// 1440 minutes each, here and in toStored.
 export function toDraft(stored: Stored | null): Draft {
   const days = spanToDays(stored?.PolicyCheckFrequency);
   return {
@@ -95,8 +106,8 @@ export function toDraft(stored: Stored | null): Draft {
 }
 
 export function toStored(draft: Draft): Stored {
-  // Collection names are case-insensitive on the server, so merge the names for "Users" and
-  // "users".
+  // Collection names are case-insensitive on the server, so rows for "Users" and "users" are merged
+  // under the first spelling.
   const named = new Map<string, [collection: string, series: [string, string[]][]]>();
   for (const n of draft.namedValues) {
     const key = n.collection.trim().toLowerCase();
@@ -125,8 +136,8 @@ export function toStored(draft: Draft): Stored {
 
 const sameName = (a: string, b: string) => a.trim().toLowerCase() === b.trim().toLowerCase();
 
-// validateNames returns the error in row i, or "". Duplicate rows are an error, because the server
-// would keep only one row per time series.
+// validateNames returns the error in named[i], or "". Two rows for the same time series are an
+// error, because the server would keep only one of them. So are two values with the same name.
 export function validateNames(named: NamedValues[], i: number): string {
   const { collection, series, values } = named[i]!;
   if (series && named.slice(0, i).some((n) => sameName(n.collection, collection) && sameName(n.series, series)))
@@ -135,12 +146,16 @@ export function validateNames(named: NamedValues[], i: number): string {
   return duplicate ? `Two values are called ${duplicate}. Give each its own name.` : "";
 }
 
+// toSeconds returns the approximate length of a period, for comparisons. A month counts as 30.5
+// days.
 const toSeconds = (period: Period) => {
   const { Value, Unit } = toTimeValue(period);
   return Unit === "None" ? Infinity : Unit === "Month" ? Value * 30.5 * 86_400 : Value;
 };
 
-// describeDeletions lists the entries that the old configuration kept and the new one deletes.
+// describeDeletions returns a text for each retention that is shorter in after than in before, such
+// as "Raw entries in Users older than 3 days". A policy that is missing or disabled in before
+// counts as keeping its entries forever.
 export function describeDeletions(before: Draft, after: Draft): string[] {
   return after.collections
     .filter((c) => c.enabled)
@@ -159,7 +174,8 @@ export function describeDeletions(before: Draft, after: Draft): string[] {
     });
 }
 
-// nextRollup suggests a rollup that is coarser than the collection's existing ones.
+// nextRollup suggests a rollup with a longer interval than all of the collection's rollups. If one
+// of them already spans a year or more, the name and the count are left empty.
 export function nextRollup({ rollups }: Collection): Rollup {
   const coarsest = Math.max(0, ...rollups.map((r) => toSeconds(r.interval)));
   const unit = (["hour", "day", "month", "year"] as const).find((unit) => toSeconds({ count: 1, unit }) > coarsest);

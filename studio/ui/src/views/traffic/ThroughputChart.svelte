@@ -3,11 +3,14 @@
   import { formatBytes, formatCount, formatDuration, pluralize } from "../../lib/format";
   import type { Throughput } from "./requests";
 
-  let { getThroughput }: { getThroughput: (now: number) => Throughput } = $props(); // called periodically
+  // getThroughput is called twice per second, with the current time in Unix milliseconds.
+  let { getThroughput }: { getThroughput: (now: number) => Throughput } = $props();
 
   const HEIGHT = 34; // in pixels
   const STEP = 4; // pixels per bucket
 
+  // The totals change with time, not with any reactive state. A timer therefore increments
+  // renderTick, and the derived value below reads it in order to be computed again.
   let renderTick = $state(0);
 
   $effect(() => {
@@ -18,8 +21,10 @@
   const { buckets, length, sum, sumSeconds } = $derived((void renderTick, getThroughput(Date.now())));
   const max = $derived(Math.max(...buckets.map((bucket) => bucket.count)));
   const totalCount = $derived(buckets.reduce((n, bucket) => n + bucket.count, 0));
+  // length is the duration of all buckets together, in seconds.
   const durationText = $derived(length === 60 ? "1 min" : formatDuration(length * 1000));
 
+  // formatRate formats n, a count from sum, as a rate per second.
   function formatRate(n: number) {
     const r = n / sumSeconds;
     return r >= 10 || r === 0 ? formatCount(Math.round(r)) : r < 0.1 ? "< 0.1" : r.toFixed(1);

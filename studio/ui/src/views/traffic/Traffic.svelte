@@ -1,4 +1,10 @@
-<!-- The traffic watch: lists each request as it completes, and shows the request rate. -->
+<!--
+  The traffic watch: lists each request as it completes, and shows the request rate.
+
+  The list comes from a live feed, and so starts empty. To fill the chart from the start, the view
+  also loads the totals that the server has kept for the last minute (history). Instead of live
+  data, the view can show a recording that was exported earlier.
+-->
 <script lang="ts">
   import { untrack } from "svelte";
   import Download from "@lucide/svelte/icons/download";
@@ -36,25 +42,29 @@
   const REQUESTS_MAX = 5000; // older requests are dropped
 
   const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
-  const kind = $derived(currentRoute.query.kind ?? "");
-  const db = $derived(currentRoute.database || (currentRoute.query.database ?? ""));
+  const kind = $derived(currentRoute.query.kind ?? ""); // a key of FILTERS
+  const db = $derived(currentRoute.database || (currentRoute.query.database ?? "")); // "" for all
 
   const matches = (r: Request) =>
     (FILTERS[kind] ?? FILTERS[""]!).matches(r) &&
     (!filter || `${r.HttpMethod} ${r.RequestUri} ${r.ResponseStatusCode} ${r.CustomInfo} ${r.ClientIP}`.toLowerCase().includes(filter));
 
   const live = new Tail<Request>(REQUESTS_MAX, matches);
-  // an imported file, shown instead of live data
+  // An imported recording, which is shown instead of live data. span is the time range of its
+  // requests, in Unix milliseconds.
   let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null);
   const tail = $derived(file?.tail ?? live);
   let rates = $state.raw(new Rates([]));
-  // The server's totals for the last minute, up to the request with the ID lastRequestId.
+  // The server's totals for the last minute, which cover the requests up to the ID lastRequestId.
+  // Each element of sums is a total in the form of a Request; see requestsFromHistory.
   let history = $state.raw<{ lastRequestId: number; sums: Request[] } | null>(null);
   let paused = $state(false);
   let connected = $state(true);
-  let lost = $state(0);
+  let lost = $state(0); // the number of requests that the feed skipped to keep up
   let openRequest = $state.raw<Request | null>(null);
 
+  // Discard the live data when the database changes or a file is opened or closed. Here and below,
+  // "void [...]" only reads the values, so that the effect runs again when one of them changes.
   $effect(() => {
     void [db, file];
     live.clear();
@@ -62,21 +72,24 @@
     lost = 0;
   });
 
-  // The totals include neither query texts nor individual durations, so these filters cannot use
-  // them.
+  // The totals in history include neither query texts nor individual durations, so they are ignored
+  // while the text filter or the kind "slow" is set.
   const usableHistory = $derived(filter || kind === "slow" ? null : history);
-  const isNew = (r: Request) => r.RequestId > (usableHistory?.lastRequestId ?? 0);
+  // isAfterHistory reports whether r is missing from the totals, so that no request counts twice.
+  const isAfterHistory = (r: Request) => r.RequestId > (usableHistory?.lastRequestId ?? 0);
 
   $effect(() => {
     void [db, filter, kind];
     tail.refresh();
   });
 
+  // Compute the rates from scratch when a filter or the history changes.
   $effect(() => {
     void [db, filter, kind];
-    rates = new Rates([...(usableHistory?.sums.filter(matches) ?? []), ...untrack(() => live.rows.toReversed().filter(isNew))]);
+    rates = new Rates([...(usableHistory?.sums.filter(matches) ?? []), ...untrack(() => live.rows.toReversed().filter(isAfterHistory))]);
   });
 
+  // Follow the live feed, and load the history each time that the feed connects.
   $effect(() => {
     if (paused || file) return;
     const controller = new AbortController();
@@ -97,7 +110,7 @@
           for (const r of Requests) r.at = at;
           lost += Lost;
           live.add(Requests);
-          rates.add(Requests.filter(matches).filter(isNew));
+          rates.add(Requests.filter(matches).filter(isAfterHistory));
         },
       },
       { resourceName: db },

@@ -4,7 +4,7 @@ import { parseTimestamp } from "../../lib/format";
 import type { TrafficHistory } from "../../lib/traffic";
 
 export interface Request {
-  TimeStamp: string;
+  TimeStamp: string; // when the request started
   RequestId: number;
   HttpMethod: string;
   ElapsedMilliseconds: number;
@@ -16,10 +16,15 @@ export interface Request {
   ClientIP: string;
   RequestSizeInBytes: number;
   ResponseSizeInBytes: number;
-  at: number; // when the Studio received it, in Unix milliseconds
-  Count?: number; // set if this entry sums the sizes and times of that many requests
+  // at is the time at which the request counts in the rates, in Unix milliseconds. For a live
+  // request, this is when the Studio received it from the feed.
+  at: number;
+  // Count is set only if this is a total from requestsFromHistory. It is the number of requests,
+  // and the sizes and ElapsedMilliseconds are their sums.
+  Count?: number;
 }
 
+// Kind classifies a request. "watch" stands for a monitoring request.
 type Kind = "read" | "write" | "query" | "watch";
 
 // Monitoring tools, including the Studio, poll these paths.
@@ -41,12 +46,13 @@ const SLOW_MS = 1000;
 // A 404 is not a failure, because clients routinely ask for documents that may not exist.
 export const isNotFound = (r: Request) => r.ResponseStatusCode === 404;
 export const isFailed = (r: Request) => r.ResponseStatusCode >= 400 && !isNotFound(r);
-// a WebSocket lasts as long as its client listens
+// A WebSocket (status 101) lasts as long as its client listens, so its duration says nothing about
+// the speed of the server.
 const isWebSocket = (r: Request) => r.ResponseStatusCode === 101;
 export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isWebSocket(r);
 
-// FILTERS are the options of the view's filter. The default excludes monitoring requests, which
-// would drown out the others.
+// FILTERS are the options of the "Kind" list in the view, by the value of the URL parameter "kind".
+// The default excludes monitoring requests, which would drown out the others.
 export const FILTERS: Record<string, { name: string; matches: (r: Request) => boolean }> = {
   "": { name: "Data requests", matches: (r) => classifyRequest(r) !== "watch" },
   read: { name: "Reads", matches: (r) => classifyRequest(r) === "read" },
@@ -64,12 +70,13 @@ export const FILTERS: Record<string, { name: string; matches: (r: Request) => bo
 export const urlParameters = (r: Request): [string, string][] =>
   [...new URLSearchParams(r.RequestUri.split(/\?(.*)/s)[1])].filter(([, value]) => value !== r.CustomInfo);
 
+// Sum holds the totals of a set of requests.
 export interface Sum {
   count: number;
   failed: number;
   received: number; // in bytes
   sent: number; // in bytes
-  time: number; // in milliseconds
+  time: number; // the sum of the durations, in milliseconds
 }
 
 // Throughput holds the request totals of a period.
@@ -77,11 +84,13 @@ export interface Throughput {
   buckets: Sum[]; // of equal duration, oldest first
   length: number; // the duration of all buckets together, in seconds
   sum: Sum; // the total of the buckets from which rates are computed
-  sumSeconds: number; // the duration that sum covers
+  sumSeconds: number; // the duration that sum covers, in seconds
 }
 
+// BUCKET_COUNT is the number of bars in the chart. For live data, each bucket is one second.
 export const BUCKET_COUNT = 60;
-const AVERAGE_SECONDS = 5; // rates over fewer seconds would fluctuate
+// Live rates are averaged over this many seconds. Over fewer seconds, they would fluctuate.
+const AVERAGE_SECONDS = 5;
 
 const emptySum = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
 
@@ -99,8 +108,9 @@ function sumBuckets(buckets: Sum[]): Sum {
   return all;
 }
 
-// Rates keeps one total for each recent second. A request counts in the second in which it was
-// received from the feed.
+// Rates keeps one total for each second of the last minute. A request counts in the second of
+// Request.at. Requests must be added oldest first, because one that is older than the current
+// second counts in the current second.
 export class Rates {
   #seconds: Sum[] = Array.from({ length: BUCKET_COUNT }, emptySum); // the last element is the current second
   #now = 0; // the current second, in Unix time
@@ -109,6 +119,8 @@ export class Rates {
     this.add(requests);
   }
 
+  // #advanceTo moves the minute forward so that it ends at ms, and returns its buckets. It never
+  // moves the minute back.
   #advanceTo(ms: number): Sum[] {
     const now = Math.floor(ms / 1000);
     const steps = Math.max(0, Math.min(BUCKET_COUNT, now - this.#now));
@@ -121,15 +133,18 @@ export class Rates {
     for (const r of requests) addRequest(this.#advanceTo(r.at).at(-1)!, r);
   }
 
-  // throughput returns the totals of the minute that ends at ms, in Unix milliseconds.
+  // throughput returns the totals of the minute that ends at ms, in Unix milliseconds. The sum for
+  // the rates covers the last AVERAGE_SECONDS complete seconds, without the current one.
   throughput(ms: number): Throughput {
     const buckets = this.#advanceTo(ms);
     return { buckets, length: BUCKET_COUNT, sum: sumBuckets(buckets.slice(-1 - AVERAGE_SECONDS, -1)), sumSeconds: AVERAGE_SECONDS };
   }
 }
 
-// requestsFromHistory returns a synthetic request for each of the server's totals, with times
-// converted to the browser's clock. RequestUri holds the route pattern, not a URL.
+// requestsFromHistory returns a synthetic request for each of the server's totals. RequestUri holds
+// the route pattern, not a URL. Each total covers one second, and Request.at is the middle of that
+// second (+ 500 ms) on the browser's clock. To, the end of the history, serves as the current time
+// on the server's clock.
 export function requestsFromHistory({ To, Results }: TrafficHistory): Request[] {
   const clockOffset = parseTimestamp(To) - Date.now();
   return Results.map((sum) => ({
@@ -154,7 +169,8 @@ export function timeRange(requests: Request[]): [number, number] {
   return [from, to];
 }
 
-// computeThroughput returns the totals of requests that ended within a time range.
+// computeThroughput returns the totals of a recording, with the buckets spread evenly over its time
+// range. All requests must have ended within that range; see timeRange.
 export function computeThroughput(requests: Request[], [from, to]: [number, number]): Throughput {
   const buckets = Array.from({ length: BUCKET_COUNT }, emptySum);
   const length = Math.max(1000, to - from);

@@ -16,6 +16,8 @@
   import { currentDatabase } from "../../lib/state.svelte";
   import { itemTypeOptions } from "./transfer";
 
+  // The name of a format is sent as the parameter "format", except for "spreadsheet", which is CSV
+  // with the options in spreadsheetParams.
   const formats = [
     { name: "dump", title: "Full export (.ravendbdump)", extension: "ravendbdump" },
     { name: "lines", title: "Documents as JSON Lines", extension: "jsonl" },
@@ -24,6 +26,7 @@
   ];
 
   const format = $derived(formats.find((f) => f.name === currentRoute.query.format) ?? formats[0]!);
+  // An empty selection means all item types, or all collections.
   const selectedItemTypes = $derived(parseNameList(currentRoute.query.kinds));
   const selectedCollections = $derived(parseNameList(currentRoute.query.collections));
   let script = $state(currentRoute.query.script ?? "");
@@ -38,6 +41,9 @@
     operations.list.filter((o) => o.database === currentRoute.database && o.Kind === "DatabaseExport").slice(0, 3),
   );
 
+  // start lets the browser download the export by clicking a link. The page cannot observe such a
+  // download, so start first obtains an operation ID, passes it in the link, and waits for that
+  // operation to end.
   async function start() {
     const { database } = currentRoute;
     setQuery({ script });

@@ -44,13 +44,20 @@
   let script = $state("");
   let previewWholeFile = $state(false); // preview the whole file even if it is large
   let preview = $state.raw<PreviewResult | null>(null);
-  // The last report that contained documents. It is kept so that a wrong option does not remove the
-  // controls for correcting it.
+  // The last report of a dry run that recognized the format, and either succeeded or has documents
+  // to show. The option controls are built from it, so that a wrong option, which makes the dry run
+  // fail, does not remove the controls for correcting that option.
   let lastValidReport = $state.raw<DryRun>();
   let previewing = $state(false);
   let previewPromise: ReturnType<typeof previewImport> | undefined;
+  // busy is "types" from the click on Import until the column types of a CSV file are known, and
+  // "import" during the import itself.
   let busy = $state<"" | "types" | "import">("");
-  let startedUpload = $state.raw<UploadRequest | null>(null);
+  let startedUpload = $state.raw<UploadRequest | null>(null); // upload, when the last import started
+  // interruption describes an import that failed, with all that is needed to resume it. typedUpload
+  // is the upload with the inferred column types (see withTypes in import.ts). marker has the form
+  // "ITEMS:OFFSET", and so starts with the number of items that the server has processed. report is
+  // missing unless the server sent one with its error.
   let interruption = $state.raw<{ typedUpload: UploadRequest; marker: string; error: unknown; report?: TransferReport } | null>(null);
 
   const itemTypesParam = $derived(currentRoute.query.kinds ?? "");
@@ -58,17 +65,21 @@
   const database = $derived(currentRoute.database);
   const isDump = $derived(lastValidReport ? lastValidReport.Format === "dump" : /\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
   const isCsv = $derived(lastValidReport ? lastValidReport.Format === "csv" : /\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
-  const types = $derived(isDump ? selectedItemTypes.join(",") : "");
+  const itemTypes = $derived(isDump ? selectedItemTypes.join(",") : "");
   const upload = $derived<UploadRequest | null>(
-    file && { database, file, query: { ...toImportQuery(file, options), operateOnTypes: types }, script: useScript ? script : "" },
+    file && { database, file, query: { ...toImportQuery(file, options), operateOnTypes: itemTypes }, script: useScript ? script : "" },
   );
   const operation = $derived(
     operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
   );
+  // The report of the operation in the URL: its result if there is one, and otherwise its progress.
   const report = $derived<TransferReport | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
-  // no option has changed since the import started
+  // isUnchanged is true if an import was started, and neither the file nor an option in upload has
+  // changed since.
   const isUnchanged = $derived(upload !== null && startedUpload === upload);
 
+  // selectFile uses the first of files. A file with a different name resets the options, except for
+  // a collection name that was not derived from the name of the previous file.
   function selectFile(files: FileList | null | undefined) {
     dragOver = false;
     if (busy || !files?.[0]) return;
@@ -81,6 +92,7 @@
     setQuery({ operation: null });
   }
 
+  // Repeat the dry run shortly after each change of the file or an option.
   $effect(() => {
     if (!upload) return;
     const [currentUpload, readWholeFile, controller] = [upload, previewWholeFile, new AbortController()];
@@ -96,9 +108,13 @@
     return () => controller.abort();
   });
 
-  let destroyed = false; // the user has left the view, and the import continues
+  // destroyed is true once the user has left the view. A running import continues, but must no
+  // longer change the URL.
+  let destroyed = false;
   $effect(() => () => (destroyed = true));
 
+  // start imports the file from its beginning. If the preview has read the whole file, the column
+  // types are known already. Otherwise a CSV file is first read once to infer them.
   async function start() {
     const currentUpload = upload!;
     [busy, startedUpload, interruption] = ["types", currentUpload, null];
@@ -107,10 +123,12 @@
     await run(typedUpload ?? (report?.Format === "csv" ? await inferColumnTypes(currentUpload) : currentUpload), "");
   }
 
-  // run imports a file, starting at a resume marker. It keeps the last marker that the server
-  // reported, which is the only way to resume if the server dies.
+  // run imports a file, starting at a resume marker, or at the beginning if marker is "". While the
+  // import runs, run polls its progress and keeps the last marker. If the server dies, there is no
+  // final report, and the import can be resumed only from that marker.
   async function run(typedUpload: UploadRequest, marker: string) {
     const { database, file } = typedUpload;
+    // The link of the notification.
     const to = link("documents", { collection: isDump ? "" : String(typedUpload.query.collection) });
     let progressTimer;
     [busy, interruption] = ["import", null];
@@ -126,6 +144,7 @@
       const warnings = result.Warnings ? `, ${pluralize(result.Warnings.length, "warning")}` : "";
       notifySuccess(`Import of ${file.name}: ${describeReport(OPERATION_KIND, result)}${warnings}.`, { text: "View documents", to });
     } catch (error) {
+      // If the server itself stops an import, its error includes the report up to that point.
       const stopReport = error instanceof ApiError ? error.body?.Import : undefined;
       interruption = { typedUpload, error, report: stopReport, marker: stopReport?.Mark ?? marker };
     }
@@ -223,6 +242,10 @@
         {@const importedCount = parseInt(marker) || 0}
         <section class="card" aria-label="Interruption">
           <h2>{stopReport ? "Import stopped" : "Import interrupted"}</h2>
+          <!--
+            fetch throws a TypeError if it cannot send the request. The server's own error ends with
+            advice on resuming through the API (transfer.ResumeAdvice), which is cut off here.
+          -->
           <p class="bad reason" role="alert">
             {error instanceof TypeError
               ? "The connection to the server was lost, or the file has changed since you chose it."
@@ -245,17 +268,17 @@
           </p>
           {#if stopReport}<TransferReportView report={stopReport} />{/if}
           {#if isUnchanged}
-            {@const invalid = !!stopReport?.ProblemCount && !skipInvalid}
+            {@const shouldSkipInvalid = !!stopReport?.ProblemCount && !skipInvalid}
             <p>
               <button
                 class="button"
                 disabled={!!busy}
                 onclick={() => {
-                  skipInvalid ||= invalid;
+                  skipInvalid ||= shouldSkipInvalid;
                   void run(typedUpload, importedCount ? marker : "");
                 }}
               >
-                {invalid ? "Skip invalid items and resume" : "Resume import"}
+                {shouldSkipInvalid ? "Skip invalid items and resume" : "Resume import"}
               </button>
             </p>
           {/if}

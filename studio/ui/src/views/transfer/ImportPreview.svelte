@@ -8,14 +8,16 @@
 
   let { options = $bindable(), report }: { options: ImportOptions; report?: DryRun } = $props();
 
-  const TYPES = ["text", "number", "boolean", "date", "json", "array", "mixed", "skip"];
-  const FIELDS_MAX = 50;
+  const COLUMN_TYPES = ["text", "number", "boolean", "date", "json", "array", "mixed", "skip"];
+  const FIELDS_MAX = 50; // the table of documents shows at most this many fields
   const CELL_LENGTH_MAX = 60;
 
   const documents = $derived(report?.Preview ?? []);
   const fields = $derived([...new Set(documents.flatMap(Object.keys))].filter((name) => name !== "@metadata"));
   const visibleFields = $derived(fields.slice(0, FIELDS_MAX));
 
+  // An override is the field name or the type that the user has chosen for a CSV column. Where it
+  // is "", the server chooses.
   const findOverride = (header: string) => options.columns.find((column) => column.header === header);
   function setOverride(header: string, change: { type?: string; name?: string }) {
     if (!findOverride(header)) options.columns.push({ header, type: "", name: "" });
@@ -51,7 +53,7 @@
                 onchange={(event) => setOverride(column.Header, { type: event.currentTarget.value })}
               >
                 <option value="">{type ? "Automatic" : `${column.Type} (auto)`}</option>
-                {#each TYPES as name (name)}<option>{name}</option>{/each}
+                {#each COLUMN_TYPES as name (name)}<option>{name}</option>{/each}
               </select>
             </td>
             <td class="samples">

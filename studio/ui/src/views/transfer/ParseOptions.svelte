@@ -7,6 +7,8 @@
 
   let { options = $bindable(), report, isCsv }: { options: ImportOptions; report?: DryRun; isCsv: boolean } = $props();
 
+  // Each table maps the values of an option to their titles. An origin is the database system that
+  // wrote the file. The option "from" sets it, and the report has it as Origin.
   const ORIGINS = {
     json: "Plain JSON",
     mongodb: "MongoDB",
@@ -34,7 +36,7 @@
   const DECIMALS = { ",": "Comma", ".": "Point" };
   const DATE_ORDERS = { dmy: "Day first", mdy: "Month first" };
 
-  const detected = $derived(report?.Table);
+  const detected = $derived(report?.Table); // how the server read a CSV file
   const fields = $derived(Object.keys(report?.Preview?.[0] ?? {}).filter((name) => name !== "@metadata"));
   const headerPlaceholder = $derived(detected ? `${detected.HeaderLine > 0 ? detected.HeaderLine : "none"} (auto)` : "Automatic");
 </script>

@@ -9,9 +9,11 @@
   let { report }: { report: TransferReport } = $props();
 
   const items = $derived(Object.entries(report.Items).filter(([, counts]) => counts.ReadCount + counts.ErroredCount > 0));
-  // a dry run lists only ten, because the preview follows below
+  // For a dry run, only ten problems are listed, so that the preview below them stays in view.
   const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined));
   const omittedCount = $derived((report.ProblemCount ?? 0) - problems.length);
+  // existing holds a label and a count for each group of documents whose ID was already taken.
+  // WrittenCount includes all of these, so the remainder are the new documents.
   const existing = $derived(
     Object.entries({
       "already there, unchanged": report.UnchangedCount ?? 0,
@@ -20,7 +22,7 @@
     }).filter(([, n]) => n > 0),
   );
   const newCount = $derived(existing.reduce((rest, [, n]) => rest - n, report.Items.Documents?.WrittenCount ?? 0));
-  const capitalize = (text: string) => text.replace(/^\p{Ll}/u, (counts) => counts.toUpperCase());
+  const capitalize = (text: string) => text.replace(/^\p{Ll}/u, (letter) => letter.toUpperCase());
 </script>
 
 {#if report.Warnings?.length}

@@ -3,33 +3,37 @@
 import { ApiError, databasePath, type Query, send } from "../../lib/api";
 import type { TransferReport } from "./transfer";
 
-// For a larger file only the beginning is previewed, because every change of an option uploads it
-// again.
+// Of a file larger than this, only the beginning is previewed, because every change of an option
+// uploads the previewed part again.
 const FULL_PREVIEW_BYTES_MAX = 4 << 20;
-const PREVIEW_ITEMS = 1000;
+const PREVIEW_ITEMS = 1000; // the preview of such a file stops after this many items
 
+// Column describes a column of a CSV file.
 export interface Column {
-  Header: string;
-  Name: string;
-  Type: string;
-  Reason: string;
+  Header: string; // the name in the file
+  Name: string; // the name of the field in the documents
+  Type: string; // the type that was used: set by an option, or inferred from the first rows
+  Reason: string; // why the column has this type; empty if that is obvious
   Samples: string[] | null;
-  Empty: number;
-  Suggested: string;
+  Empty: number; // the number of cells without a value
+  Suggested: string; // the type that fits all rows that were read
 }
 
+// DryRun is the report of an import that reads the file but writes nothing.
 export interface DryRun extends TransferReport {
   Format: string;
-  Origin?: string;
+  Origin?: string; // the database system that wrote the file, such as "mongodb"
+  // Table is the layout of a CSV file. HeaderLine counts from 1, and is -1 if there is no header.
   Table?: { Delimiter: string; Decimal: string; Encoding: string; HeaderLine: number; DateOrder: string };
   Columns?: Column[];
-  Preview?: Record<string, any>[];
-  SuggestedID?: string;
-  SuggestedIDPrefix?: string;
+  Preview?: Record<string, any>[]; // the first documents, as they would be stored
+  SuggestedID?: string; // a value for the option "id", which names the field that holds the ID
+  SuggestedIDPrefix?: string; // a value for the option "idPrefix"
 }
 
-// The options are named like the query parameters of an import. The server chooses a value for an
-// empty option.
+// defaultOptions returns the initial options of an import. They are named like the query parameters
+// of the route smuggler/import, which docs/http.md describes, except for newIDs and columns (see
+// toImportQuery). The server chooses a value for an empty option.
 export const defaultOptions = () => ({
   collection: "",
   id: "",
@@ -53,9 +57,11 @@ export interface Upload {
   database: string;
   file: File;
   query: Query;
-  script: string;
+  script: string; // the transform script, or ""
 }
 
+// toImportQuery converts options to query parameters. The parameter "source" makes the server give
+// a document without an ID the same ID in each import of the file, so newIDs leaves it empty.
 export function toImportQuery(file: File, { newIDs, columns, key, ...rest }: ImportOptions): Query {
   return {
     ...rest,
@@ -74,6 +80,8 @@ export const collectionFromFileName = (name: string) =>
     .map((w) => w.replace(/^./u, (c) => c.toUpperCase()))
     .join("");
 
+// sendImport uploads a file to the import route and returns the report. If content is given, it is
+// sent in place of the whole file.
 export async function sendImport<T>(
   upload: Upload,
   extraQuery: Query,
@@ -90,8 +98,9 @@ export async function sendImport<T>(
   return JSON.parse(await response.text(), keepDigits) as T;
 }
 
-// keepDigits is a JSON.parse reviver that keeps numbers exactly as they will be stored, if the
-// browser supports it. JavaScript would round long numbers.
+// keepDigits is a JSON.parse reviver that preserves the digits of a number that JavaScript would
+// round or reformat, so that the preview shows the number as it will be stored. It has no effect in
+// browsers that do not pass the source text to a reviver.
 function keepDigits(_: string, value: unknown, context?: { source?: string }) {
   const changed = typeof value === "number" && context?.source && context.source !== String(value);
   return changed ? (JSON as any).rawJSON(context.source) : value;
@@ -114,8 +123,9 @@ async function dryRun(upload: Upload, extraQuery: Query, options: SendOptions): 
   }
 }
 
-// withTypes sets each column to the type that fits all rows of a report. On its own, the server
-// would infer types from the first rows only.
+// withTypes returns upload with each CSV column set to the type that fits all rows that a dry run
+// has read. On its own, the server would infer the types from the first rows only. "#3=text" sets
+// the type of the third column. If no type has to be set, withTypes returns upload itself.
 function withTypes(upload: Upload, report?: DryRun): Upload {
   const types = (report?.Columns ?? []).flatMap((c, i) =>
     c.Suggested === c.Type || c.Suggested === "auto" ? [] : `#${i + 1}=${c.Suggested}`,
@@ -123,8 +133,11 @@ function withTypes(upload: Upload, report?: DryRun): Upload {
   return types.length ? { ...upload, query: { ...upload.query, column: [...(upload.query.column as string[]), ...types] } } : upload;
 }
 
-// previewImport performs a dry run. If it reads the whole file, it also returns the upload with the
-// inferred column types.
+// previewImport performs a dry run. If it reads the whole file, it also returns typedUpload, the
+// upload with the inferred column types, and repeats the dry run if these types differ.
+//
+// Otherwise it sends only the first FULL_PREVIEW_BYTES_MAX bytes. If these yield no document, it
+// sends the whole file, of which the server reads at most PREVIEW_ITEMS items.
 export async function previewImport(
   upload: Upload,
   readWholeFile: boolean,
@@ -138,6 +151,8 @@ export async function previewImport(
   const limit = { limit: PREVIEW_ITEMS };
   const { report } = await dryRun(upload, limit, { signal, content: upload.file.slice(0, FULL_PREVIEW_BYTES_MAX) });
   if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), isComplete: false };
+  // Mark starts with the number of items that were read. If it is below the limit, the server has
+  // reached the place where the file was cut off.
   const items = parseInt(report.Mark!);
   if (items < PREVIEW_ITEMS && report.Problems?.at(-1)?.Item === items - 1) {
     report.Problems.pop(); // the last item is not invalid, only truncated
