@@ -118,6 +118,12 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	if err != nil {
 		return fmt.Errorf("ask the mentor: %w", err)
 	}
+	// The entries of cluster-wide transactions reach this replica's known vector only when the
+	// mentor has nothing left to relay, which may never happen under continuous writes. ApplyUpTo
+	// covers the transactions instead.
+	position = slices.DeleteFunc(position, func(e changevector.Entry) bool {
+		return e.Tag == changevector.RaftTag || e.Tag == changevector.TransactionTag
+	})
 	if err := r.DB.AwaitKnown(ctx, position); err != nil {
 		return err
 	}

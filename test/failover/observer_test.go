@@ -354,3 +354,26 @@ func TestObserver_EscalatesWithLengthOfOutage(t *testing.T) {
 		checkOutage(20*time.Minute, "CA -B", "CA")
 	})
 }
+
+// The document also has an ordinary write, so its versions are relayed with a delay, and the new
+// replica never has all changes of its mentor at once.
+func TestObserver_PromotesDuringContinuousClusterWideWrites(t *testing.T) {
+	runObserverTest(t, nil, func(c *testCluster) {
+		c.mustDo("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		c.mustDo("a", "PUT", "/databases/solo/docs?id=busy", `{}`)
+		writeFor := func(d time.Duration) {
+			for end := time.Now().Add(d); time.Now().Before(end); <-time.After(100 * time.Millisecond) {
+				c.mustDo("a", "POST", "/databases/solo/bulk_docs?disableAtomicDocumentWrites=true",
+					`{"TransactionMode":"ClusterWide","Commands":[{"Id":"busy","Type":"PUT","Document":{}}]}`)
+			}
+		}
+		writeFor(3 * time.Second)
+		// Keep the new replica from being promoted at once, while both replicas apply transactions.
+		c.network.CutLink("b", "a")
+		c.mustDo("a", "PUT", "/admin/databases/node?name=solo&node=B", "")
+		writeFor(time.Second)
+		c.network.HealAll()
+		writeFor(15 * time.Second)
+		c.wantMembers("solo", "AB")
+	})
+}
