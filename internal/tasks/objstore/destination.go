@@ -102,7 +102,7 @@ func Prefix(folder string) string {
 	return folder + "/"
 }
 
-// ParseURL parses a location as users type it: a path, file:///PATH, s3://BUCKET/FOLDER,
+// ParseURL parses a location as users type it: a path, a file URL, s3://BUCKET/FOLDER,
 // azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST:PORT/FOLDER, where "/~/" is the user's home
 // directory. The folder is taken literally, without unescaping.
 //
