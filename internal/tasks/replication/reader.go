@@ -309,7 +309,10 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	if !allDone {
 		known = slices.DeleteFunc(known, func(e changevector.Entry) bool { return !r.isLocalEntry(e) })
 	}
-	if text := known.String(); text != r.sentKnown && (allDone || b.Items > 0) {
+	// A change of Known alone is worth a batch once per relayDelay, when the relay position has
+	// moved. Otherwise a document that is always rewritten before it is due to be relayed would
+	// keep the receiver's known vector from advancing.
+	if text := known.String(); text != r.sentKnown && (allDone || b.Items > 0 || r.at.Relayed != r.sent.Relayed) {
 		r.sentKnown, b.Known = text, text
 	}
 	return nil
