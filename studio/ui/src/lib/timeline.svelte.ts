@@ -70,6 +70,12 @@ export class Timeline {
     setQuery({ span: Number((length / 1000).toPrecision(6)), at: to >= this.#end() ? null : Math.round(to * 1000) / 1000 });
   }
 
+  // pauseAt is like show, but always pauses the timeline: the range ends just before #end at the
+  // latest.
+  pauseAt(to: number, length: number) {
+    this.show(Math.min(to, this.#end() - 1), length);
+  }
+
   // zoom scales the visible range by factor. The time at anchor, a fraction of the width, stays in
   // place.
   zoom(factor: number, anchor = 0.5) {
@@ -82,11 +88,9 @@ export class Timeline {
 
   resume = () => this.recorded || setQuery({ at: null });
 
-  // showAll shows all data, with a margin of 1% on each side. The range ends just before #end at
-  // the latest, so that the timeline is paused.
+  // showAll shows all data, with a margin of 1% on each side.
   showAll = () => {
     const dataRange = this.#dataRange();
-    if (dataRange)
-      this.show(Math.min(dataRange[1] + (dataRange[1] - dataRange[0]) * 0.01, this.#end() - 1), (dataRange[1] - dataRange[0]) * 1.02);
+    if (dataRange) this.pauseAt(dataRange[1] + (dataRange[1] - dataRange[0]) * 0.01, (dataRange[1] - dataRange[0]) * 1.02);
   };
 }

@@ -174,7 +174,7 @@
                 <td>
                   <button
                     class="link"
-                    onclick={() => timeline.show(batch.end + (batch.end - batch.start) / 2, (batch.end - batch.start) * 2)}
+                    onclick={() => timeline.pauseAt(batch.end + (batch.end - batch.start) / 2, (batch.end - batch.start) * 2)}
                   >
                     {formatClock(batch.start)}
                   </button>

@@ -229,7 +229,7 @@
       </table>
     </HorizontalScroll>
     {#if db && !file}
-      {#key db}<Stalls {db} show={(start, length) => timeline.show(start + length * 3, length * 5)} />{/key}
+      {#key db}<Stalls {db} show={(start, length) => timeline.pauseAt(start + length * 3, length * 5)} />{/key}
     {/if}
     <HorizontalScroll>
       <table class="plain">
@@ -242,7 +242,7 @@
           {#each visibleStats.slowest as { env, event } (event)}
             <tr>
               <td>
-                <button class="link" onclick={() => timeline.show(event.start + event.duration * 3, event.duration * 5)}>
+                <button class="link" onclick={() => timeline.pauseAt(event.start + event.duration * 3, event.duration * 5)}>
                   {formatClock(event.start)}
                 </button>
               </td>
