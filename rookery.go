@@ -28,8 +28,10 @@ type Options struct {
 	// Settings holds server settings by their dotted names, such as
 	// "Storage.MaxTransactionSizeInMb"; docs/settings.md lists them. An embedded node reads neither
 	// environment variables nor settings files, and it ignores settings for network addresses.
-	// Settings may therefore include "Master.Key", which the rookery binary accepts only from the
-	// environment.
+	//
+	// Settings may include "Master.Key". The rookery binary accepts that key only from an
+	// environment variable, because other users could read it on the command line or in a settings
+	// file.
 	Settings map[string]string
 	// Logger receives the node's log messages. If Logger is nil, they are discarded.
 	Logger *slog.Logger

@@ -66,7 +66,7 @@ func (a Attachments) Move(name, toID, toName string) error {
 	if err := a.Copy(name, toID, toName); err != nil || sameID(a.id, toID) && sameID(name, toName) {
 		return err
 	}
-	return a.Delete(name) // in the same transaction
+	return a.Delete(name) // in the same transaction; skipped above for a move onto itself
 }
 
 // AttachmentDetails describes an attachment.

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Backup describes the format and the destinations of a backup. At least one of Folder, S3, Azure
-// and SFTP must be set.
+// Backup describes the format of a backup and its targets, the places where its files are stored.
+// At least one of Folder, S3, Azure and SFTP must be set.
 type Backup struct {
 	Folder string // directory on the server
 	S3     *S3Target

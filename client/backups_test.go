@@ -12,7 +12,8 @@ import (
 )
 
 // The schedule is due only on February 29, so that the only backups are the full one and the
-// incremental one that the test starts. The restored database must have the documents of both.
+// incremental one that the test starts. The test stores one document before each backup, and the
+// restored database must have both.
 func TestBackups_ScheduleAndRestore(t *testing.T) {
 	ctx, node := t.Context(), rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})

@@ -27,6 +27,8 @@ func BenchmarkStore(b *testing.B) {
 	}
 }
 
+// BenchmarkLoad loads one document in a new session, with and without the store's response cache. A
+// Config.CacheBytes of 0 selects the default size, and -1 disables the cache.
 func BenchmarkLoad(b *testing.B) {
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {
 		b.Run("cache="+name, func(b *testing.B) {

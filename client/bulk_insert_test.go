@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// After Close, all documents and their extensions are stored.
+// After Close, all documents and their extensions are stored. The reader of the attachment has more
+// bytes than its declared size, and these must be ignored. A second Close succeeds too, but a Store
+// after Close fails.
 func TestBulkInsert_StoresDocumentsAndExtensions(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())
@@ -76,7 +78,8 @@ func TestBulkInsert_ReportsErrorsAndKeepsStoredData(t *testing.T) {
 }
 
 // A bulk insert is aborted when its context is canceled or its store is closed, even while the
-// request is waiting for more data.
+// request is waiting for more data. Each case runs once with the document still in the client's
+// buffer, and once after it has been flushed.
 func TestBulkInsert_AbortsOnCancelOrStoreClose(t *testing.T) {
 	for _, flush := range []bool{false, true} {
 		store := rookerytest.New(t)

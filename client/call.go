@@ -37,7 +37,7 @@ type call struct {
 	route       route       // selects the node to try first
 	after       string      // writes that the node must have; see Session.Position
 	write       *writeID    // makes a nonIdempotent call retryable; may be nil
-	probe       bool        // a liveness probe, which waits for neither login nor Raft index
+	probe       bool        // a liveness probe (silence.go); sent without a token or Known-Raft-Index
 	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does
 	node        string      // URL of the only node that can serve the call; empty for any node
 	header      http.Header // additional request headers
@@ -75,7 +75,7 @@ func (c *call) url(n node) string {
 }
 
 // cacheKey returns the cache key for the response to c from address. The key includes the node's
-// address because the ETags of listings are specific to a node.
+// address because the ETag of a response that lists many documents is specific to a node.
 func (c *call) cacheKey(address string) string {
 	if c.body == nil {
 		return address

@@ -34,6 +34,8 @@ type changeReader struct {
 	next func() (client.Change, error, bool) // from iter.Pull2
 }
 
+// want reads the next change, and fails the test unless it equals the argument. Change vectors are
+// not compared, but every change other than Watching must have one.
 func (r changeReader) want(want client.Change) {
 	r.t.Helper()
 	got, err, ok := r.next()

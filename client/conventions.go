@@ -76,7 +76,7 @@ func plural(name string) string {
 	return name + "s"
 }
 
-// IDPrefix returns the default ID prefix for a collection, following the same rule as the other
+// IDPrefix returns the default ID prefix for a collection, following the same rule as RavenDB's
 // clients. A name with at most one capital letter is converted to lower case ("users" for "Users").
 // Any other name, such as "ToDoTasks", is returned unchanged.
 func IDPrefix(collection string) string {

@@ -56,9 +56,9 @@ func lastDeferred[T any](s *Session, id string) *T {
 	return body
 }
 
-// deferredCommands encodes the deferred commands. puts holds the document puts of the same batch.
-// It sets canAdoptVersion if the session may take over the change vector in a command's result,
-// because the same batch checks the document's version or returns its new content.
+// deferredCommands encodes the deferred commands; puts holds the document puts of the same batch. A
+// command gets canAdoptVersion if the session may take over the change vector in its result, which
+// is safe when the same batch checks the document's version or returns its new content.
 func (s *Session) deferredCommands(puts []command) ([]command, error) {
 	safeToAdopt := map[*entity]bool{}
 	for _, p := range puts {

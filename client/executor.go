@@ -99,9 +99,9 @@ func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 	return resp, err
 }
 
-// handleFailure handles a failed attempt to send c to n. It returns nil if the next node should be
-// tried, and otherwise the error for the caller. Status 425 (Too Early) means that n is healthy,
-// but lacks the session's writes, or cannot safely run a retry without its receipt.
+// handleFailure returns nil if the next node should be tried after sending c to n failed with err,
+// and otherwise the error to report. Status 425 (Too Early) means that n is healthy, but lacks the
+// session's writes, or lacks the receipt of a retried write that another node may have applied.
 func (s *Store) handleFailure(ctx context.Context, n node, c *call, err error) error {
 	status := 0
 	if e, ok := errors.AsType[*ServerError](err); ok {

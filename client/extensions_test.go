@@ -222,9 +222,11 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
-// A patch runs on the server, and the tracked value is updated with its result. The script "throw
-// 1" shows that the script does not run for a missing document: users/2 is created by the IfMissing
-// script, and users/3 is skipped.
+// A patch runs on the server, after the session's own changes to the document (here, Company) have
+// been stored. The Go value that the session tracks is then updated with the result. The script
+// "throw 1" shows that the script does not run for a missing document: users/2 is created by the
+// IfMissing script, and users/3 is skipped. The last part tests PatchNow, which does not wait for
+// SaveChanges.
 func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
@@ -258,11 +260,15 @@ func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	wantEqual(t, p, client.Patched[user]{Status: client.NothingToPatch})
 }
 
-// pulse is the value type of a client.Point: its fields name the two values of an entry.
+// pulse is the value type of a client.Point: its fields name the two values of a time series entry.
 type pulse struct{ Rate, Effort float64 }
 
-// Entries in a range are returned in chronological order, and queued commands are applied in the
-// order of the calls.
+// Entries in a time range are returned in chronological order, and queued commands are applied in
+// the order of the calls. In an incremental series, whose name starts with "INC:", increments for
+// the same time add up.
+//
+// The last part writes and reads entries as structs (client.Point). The type user cannot be used
+// for that, because its fields are not all of type float64.
 func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -307,6 +313,10 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 }
 
 // Revisions are kept according to the configuration, or on request with KeepRevision.
+//
+// Both documents are created before revisions are configured. The test therefore accepts the
+// revisions of users/1 with or without its first version, which has Age 0. users/2 is not changed
+// again, so its only revision is the requested one.
 func TestRevisions_KeptByPolicyOrOnRequest(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Eve"}})

@@ -142,12 +142,13 @@ func saveUser(ctx context.Context, store *client.Store) error {
 }
 
 // The first of two nodes fails in various ways, during a read and during a write. Each case gives
-// the behavior of that node, and the expected outcomes of the read and of the write: the request
+// the behavior of that node, and what must happen to the read and to the write: the request
 // succeeds on the second node, it returns an *UncertainError, or it returns another error.
 //
-// The fake nodes do not recognize write IDs, so a write may fail over only if the first node has
-// certainly not executed it. That is unknown after a broken connection, and after a 502 or 504 from
-// a proxy.
+// Real nodes recognize a retried write by an ID that the client sends with it (see writeID), and
+// apply the write only once. The fake nodes do not, so a write may fail over only if the first node
+// has certainly not executed it. That is unknown after a broken connection, and after a 502 or 504
+// from a proxy.
 func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 	const failsOver, uncertain, fails = "fails over", "uncertain", "fails"
 	for name, c := range map[string]struct {
@@ -299,6 +300,8 @@ func TestTopology_RefreshedWhenDatabaseMoves(t *testing.T) {
 	})
 }
 
+// Each new session reads from the next node. Writes are not balanced, so the save goes to the first
+// node.
 func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b", "c")

@@ -147,8 +147,9 @@ func ExampleStore_BulkInsert() {
 	// Output: 10000 <nil>
 }
 
-// This example watches for writes. The first change has the type Watching; that is the time to load
-// any existing data.
+// This example watches for writes. The first change has the type Watching, and means that all
+// writes from then on are reported. A program that also needs the existing data should load it at
+// that point, so that it misses nothing.
 func ExampleStore_Changes() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)

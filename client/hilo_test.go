@@ -41,7 +41,9 @@ func TestHiLo_IDsAreUnique(t *testing.T) {
 	}
 }
 
-// Close returns the unused part of the range, so the next store continues without a gap.
+// A store generates IDs from a range of numbers that the server reserves for it (the HiLo
+// algorithm). Close gives the unused part of that range back to the server, so the next store
+// continues without a gap.
 func TestHiLo_CloseReturnsUnusedRange(t *testing.T) {
 	node := rookerytest.Node(t)
 	for i := 1; i <= 3; i++ {

@@ -78,8 +78,8 @@ func (p *RevisionPair[T]) setIDs(c Conventions, id string) error {
 	return nil
 }
 
-// decodeItems decodes the items of a batch. Decoding is the slowest step of a worker, and the
-// server waits for it, so a large batch is decoded on all CPUs.
+// decodeItems decodes the items of a batch. Decoding is the slowest step of a worker, and it delays
+// the acknowledgement for which the server waits, so a large batch is decoded on all CPUs.
 func decodeItems[T any](s *Store, raw []batchstream.Item) []*Item[T] {
 	items, pointers := make([]Item[T], len(raw)), make([]*Item[T], len(raw))
 	parts := max(1, min(runtime.GOMAXPROCS(0), len(raw)/itemsPerDecoderMin))

@@ -38,8 +38,8 @@ func NewKeyTransport(key string, base http.RoundTripper) (*KeyTransport, error) 
 }
 
 func newKeyTransport(key string, do sender) (*KeyTransport, error) {
-	// Round(0) strips the monotonic reading. Unlike the monotonic clock, the wall clock advances
-	// while the machine is suspended.
+	// Round(0) strips the monotonic reading, so that tokens age by the wall clock. Unlike the
+	// monotonic clock, the wall clock advances while the machine is suspended.
 	t := &KeyTransport{sendRequest: do, now: func() time.Time { return time.Now().Round(0) }}
 	if err := t.UseKey(key); err != nil {
 		return nil, err
@@ -105,8 +105,8 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, rejected string) (
 	}
 }
 
-// sendLogin sends one request of the login protocol. It is the login.Sender of t's token cache.
-// Status 421 is not an error: its body has the node's new public key, for another attempt.
+// sendLogin is the login.Sender of t's token cache. Status 421 is not an error: the request was
+// encrypted for an outdated public key of the node, and the body has the new one for a retry.
 func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

@@ -21,7 +21,8 @@ import (
 )
 
 // interceptor is an http.RoundTripper that presents one secured node as the two nodes a and b, and
-// lets a test intercept the requests.
+// lets a test intercept the requests. It responds to topology requests itself, and forwards all
+// other requests to the real node, whatever host they name.
 type interceptor struct {
 	node      *nodetest.Node
 	transport *http.Transport
@@ -108,7 +109,7 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 	return store, func(d time.Duration) { offset.Add(int64(d)) }
 }
 
-// runUnderLoad calls step five times during concurrent reads and writes, none of which may fail.
+// runUnderLoad calls action five times during concurrent reads and writes, none of which may fail.
 // After each call, it waits for 20 requests to complete.
 func runUnderLoad(t *testing.T, store *client.Store, step func()) {
 	t.Helper()
@@ -202,6 +203,8 @@ func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // t
 	proxy.wantRequests(t, "a /login, a /docs") // the renewal failed, but the old token is still valid
 }
 
+// testKeyRejectedToken checks that the store logs in again and repeats a request whose token the
+// node has rejected, but not a request that fails for lack of permission.
 func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	store, _ := proxy.openWithClock(t)
 	proxy.wantRequests(t, "*")
@@ -219,6 +222,9 @@ func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper /
 	proxy.wantRequests(t, "a /docs") // a new token would not help
 }
 
+// testKeyRenewal makes the token due for renewal five times while requests are running, and no
+// request may fail. The count of logins includes the initial one, so 2 to 6 means that the token
+// was renewed, and that concurrent requests did not each log in.
 func testKeyRenewal(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := proxy.openWithClock(t)
 	runUnderLoad(t, store, func() { advanceClock(21 * time.Minute) })
@@ -246,7 +252,10 @@ func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		revokeOld()
 		revokeOld = switchToNewKey()
 	})
-	// replace and revoke the key while a request is in flight
+	// Replace and revoke the key while a write is in flight, and then while a login is. The
+	// interceptor does both: switchToNewKey returns the function that revokes the previous key. The
+	// call of switchToNewKey before each write leaves the store without a token, so that it must
+	// log in.
 	for _, path := range []string{"/bulk_docs", "/login"} {
 		proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
@@ -274,8 +283,8 @@ func testKeyFailover(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		}
 		return nil, nil
 	})
-	// Node a fails during the login. The write has no write ID, but may fail over because it was
-	// never sent.
+	// Node a fails during the login. The write has no ID by which a node could recognize a retry
+	// (see writeID), but it may fail over because it was never sent.
 	must(t, overwriteUser(t.Context(), store))
 	if log := func() string { proxy.mu.Lock(); defer proxy.mu.Unlock(); return fmt.Sprint(proxy.log) }(); !strings.Contains(log, "b /bulk_docs") {
 		t.Errorf("requests = %s, want the write to fail over to b", log)

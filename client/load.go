@@ -173,7 +173,7 @@ func (s *Session) fetch(ctx context.Context, ids, include []string) (fetchResult
 func (s *Session) loadCall(ids, include []string) *call {
 	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: readOnly, cacheable: !s.options.ClusterWide}
 	if s.options.ClusterWide {
-		c.query.Set("txMode", clusterWide) // change vectors then have the atomic guard's index
+		c.query.Set("txMode", clusterWide) // change vectors then include the atomic guard; see appendVersion
 	}
 	if len(include) > 0 {
 		c.query["include"] = include

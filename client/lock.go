@@ -38,8 +38,8 @@ type Lock struct {
 	ctx    context.Context //nolint:containedctx // the lock returns this context to its holder
 	cancel context.CancelCauseFunc
 
-	sem   chan struct{} // semaphore held while the value is being changed; guards index
-	index int64         // last known Value.Index; each write of the value raises it
+	sem   chan struct{} // semaphore held while the compare-exchange value is being changed; guards index
+	index int64         // last known Value.Index (a Raft index); each write of the value raises it
 
 	mu          sync.Mutex // guards the fields below
 	expires     time.Time  // on the monotonic clock
@@ -85,9 +85,9 @@ func (s *Store) TryLock(ctx context.Context, name string, o LockOptions) (l *Loc
 	return l, l != nil, err
 }
 
-// acquire creates the lock's value, or polls it if it exists. A changed index shows that the holder
-// is alive; unless wait is set, acquire then returns nil, nil. If the index stays the same for a
-// whole lease, acquire replaces the value, on the condition that it still has that index.
+// acquire creates the lock's compare-exchange value, or polls it if it exists. A new Value.Index
+// shows that the holder is alive; unless wait is set, acquire then returns nil, nil. If the Index
+// stays the same for a whole lease, acquire replaces the value, provided it still has that Index.
 func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bool) (*Lock, error) {
 	lease := cmp.Or(o.Lease, lockLeaseDefault)
 	if name == "" || lease < lockLeaseMin {
@@ -247,8 +247,8 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 }
 
 // saveFenced saves s together with a write of the lock's value, so the save fails unless the value
-// still has l.index. It does not extend the lease, because the response may belong to an earlier
-// attempt.
+// still has l.index. It does not extend the lease: the response may belong to an earlier attempt of
+// the same save, so the value may have been written before this call.
 func (l *Lock) saveFenced(ctx context.Context, s *Session) error {
 	previousDeferred := s.deferred
 	if err := s.PutValue(lockPrefix+l.name, l.value, l.index); err != nil {

@@ -97,7 +97,8 @@ func TestLock_IsHeldUntilReleaseOrStoreClose(t *testing.T) {
 		must(t, first.Err())
 		must(t, p1.writeUnderLock(t.Context(), first, "users/1"))
 		must(t, p1.writeUnderLock(t.Context(), first, "users/2"))
-		// the conflict is on the document, so the lock stays held
+		// users/1 already exists, so storing it as a new document fails. That conflict does not
+		// affect the lock, which stays held.
 		wantAs[*client.ConcurrencyError](t, p1.writeUnderLock(t.Context(), first, "users/1"))
 		must(t, p1.writeUnderLock(t.Context(), first, "users/3"))
 		wantAs[*client.UsageError](t, first.SaveChanges(t.Context(), p1.Session()))
@@ -143,8 +144,9 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	})
 }
 
-// If the response to a renewal is lost, the index of the lock's value has changed without the
-// holder's knowledge. The holder must still be able to save under the lock, and to renew it.
+// A lock is stored as a compare-exchange value, and each renewal gives that value a new version
+// number (Value.Index). If the response to a renewal is lost, the holder does not know the current
+// number. The holder must still be able to save under the lock, and to renew it.
 func TestLock_SurvivesLostResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, _ := startProcesses(t)
@@ -161,9 +163,9 @@ func TestLock_SurvivesLostResponses(t *testing.T) {
 	})
 }
 
-// The holder notices when another client deletes the lock's compare-exchange value. Before the
-// first renewal, the index of that value equals the fencing token. The test also checks that Lock
-// rejects a lease that is too short.
+// The holder notices when another client deletes the lock's compare-exchange value. The deletion
+// needs the current Value.Index, which equals the fencing token until the first renewal. The test
+// also checks that Lock rejects a lease that is too short.
 func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)

@@ -24,7 +24,7 @@ type Operation struct {
 type OperationState struct {
 	Status   string          // "InProgress", "Completed", "Canceled" or "Faulted"
 	Progress json.RawMessage // format depends on the kind of operation
-	Result   json.RawMessage // set when Status is "Completed"
+	Result   json.RawMessage // the result if Status is "Completed", or the error if it is "Faulted"
 }
 
 // States returns an iterator that yields the current state of the operation, and then each new

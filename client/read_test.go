@@ -54,6 +54,8 @@ func TestLoadMany_OneRequestAndNilForMissing(t *testing.T) {
 	}
 }
 
+// A list of IDs that is too long for a URL (see idsInURLBytesMax) is sent in the request body. The
+// IDs of the missing documents consist mostly of characters that a URL would have to escape.
 func TestLoadMany_LongListsGoIntoTheBody(t *testing.T) {
 	store := newUserStore(t, 2)
 	list := []string{"users/1", "users/2"}

@@ -32,6 +32,8 @@ func TestRecipes_MatchManual(t *testing.T) {
 	}
 }
 
+// bill is the document type of the invoices that the test passes to issue. Order identifies the
+// goroutine that stored the invoice.
 type bill struct {
 	ID    string `json:"-" rookery:"id"`
 	Order int

@@ -10,8 +10,8 @@ import (
 )
 
 // With a single node, waiting for a majority succeeds, and waiting for one other replica fails. The
-// odd timeout has both days and a fraction of a second, so that the server must parse every part of
-// the time span that the client sends.
+// timeout is longer than a day and has a fraction of a second, so that the server must parse every
+// part of the time span that the client sends.
 func TestSaveChanges_WaitsForReplicasOnSingleNode(t *testing.T) {
 	store := rookerytest.New(t)
 	save := func(o client.SessionOptions) error {

@@ -51,12 +51,15 @@ func openThreeNodeCluster(t *testing.T, c client.Config) (*fakeCluster, *client.
 	return f, store
 }
 
-// A node is silent if it does not respond to probes while other nodes do. A request fails over from
-// a silent node, but not if only that request is slow, or if all nodes are.
+// While a request is slow, the store sends a cheap request, called a probe, to every node. A node
+// is silent if it does not respond to the probe while other nodes do. A request fails over from a
+// silent node, but not if only that request is slow, or if all nodes are slow. In the case "slow
+// links", node a is not silent because it responds within four times the latency of the other
+// nodes.
 //
 // Each case gives the handler of node a, the handler of the other two nodes (nil if they are
-// healthy), Config.FailoverTimeout (0 means 600 ms), the nodes that must receive the load, in
-// order, and how long the load must take.
+// healthy), Config.FailoverTimeout (0 means 600 ms), the nodes that must receive the Load request,
+// in order, and how long Load must take.
 func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		a, others func(*http.Request) outcome
@@ -88,6 +91,8 @@ func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 }
 
 // Requests that started at different times all fail over as soon as the node is found to be silent.
+// The 50 requests start over about 550 ms and must all finish within 800 ms, so the later ones have
+// no time to wait for their own failover timeout of 600 ms.
 func TestSilence_RequestsShareAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{})
@@ -108,9 +113,9 @@ func TestSilence_RequestsShareAProbe(t *testing.T) {
 	})
 }
 
-// The fake nodes do not recognize write IDs, so a save cannot fail over. The client then waits for
-// a silent node for silenceMax (20 seconds) rather than for Config.FailoverTimeout: a save survives
-// a silence of 15 seconds, but not of a minute.
+// The fake nodes do not recognize a retried write by its ID (see writeID), so a save cannot fail
+// over. The client then waits for a silent node for silenceMax (20 seconds) rather than for
+// Config.FailoverTimeout: a save survives a silence of 15 seconds, but not of a minute.
 func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{})
@@ -124,6 +129,8 @@ func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 	})
 }
 
+// Reads go to the node with the lowest latency, which the store measures again after a minute.
+// Writes still go to node a.
 func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.FastestNode})
@@ -132,7 +139,7 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 				f.setHandler(n, delayRequests("", 20*time.Millisecond))
 			}
 			f.setHandler(fastest, delayRequests("", time.Millisecond))
-			store.Session() // starts the speed test
+			store.Session() // a new session makes the store measure the latency of the nodes
 			<-time.After(time.Second)
 			must(t, errors.Join(loadUser(t.Context(), store), saveUser(t.Context(), store)))
 			if got, want := f.takeServingNodes(), fastest+"a"; got != want {
@@ -143,9 +150,12 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 	})
 }
 
-// Each of 90 tenants has its own routing key. The tenants are spread over the nodes. When node b
-// fails, only its tenants move, and they return when it recovers. tenantNodes returns one letter
-// per tenant: the node that served it.
+// Each of 90 tenants has its own SessionOptions.RoutingKey. The tenants are spread over the nodes.
+// When node b fails, only its tenants move, and they return when it recovers.
+//
+// tenantNodes returns one letter per tenant: the node that served it. It compares only the last two
+// requests of a tenant, the read and the write that succeeded, because a failed attempt on node b
+// may precede them.
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.RoundRobin})

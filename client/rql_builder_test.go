@@ -17,6 +17,7 @@ import (
 
 type object = map[string]any
 
+// nonStale is a query option that makes the query wait until its index is up to date.
 var nonStale = client.WaitForNonStale(time.Minute)
 
 // The clauses are added in reverse order, and must come out in the order that RQL requires.
@@ -41,7 +42,8 @@ func TestBuilder_WritesClausesInRQLOrder(t *testing.T) {
 
 func TestBuilder_IsImmutable(t *testing.T) {
 	base := rql.From("A")
-	// three appends leave spare capacity, which derived queries must not share
+	// Three appends leave spare capacity in the slices of base, which derived queries must not
+	// share.
 	for _, name := range []string{"a", "b", "c"} {
 		base = base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
 	}
@@ -83,6 +85,9 @@ func newTeaStore(t *testing.T) *client.Store {
 	return store
 }
 
+// A built query returns the same results as the equivalent RQL text. The arguments of checkQuery
+// are the expected number of results, the text, and the built query. checkWhere is the same for
+// just the conditions of a where clause.
 func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 	store := newTeaStore(t)
 	must(t, store.PutIndexes(t.Context(), client.Index{Name: "Teas/ByName", Maps: []string{"from t in docs.Teas select new { t.Name }"}}))
@@ -128,7 +133,9 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 	checkWhere(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
 	checkWhere(0, "Price = 99", rql.Or())
 	chain := rql.Or()
-	for i := range 200 { // 200 nested Or calls would exceed the nesting limit unless they are flattened
+	// Unless the builder flattens them, 200 nested Or calls exceed the server's limit on nested
+	// parentheses.
+	for i := range 200 {
 		chain = rql.Or(chain, price.Equal(i+5))
 	}
 	checkWhere(2, "Price > 4", chain)
@@ -193,6 +200,8 @@ func TestBuilder_EscapesNamesAndValues(t *testing.T) {
 	}
 }
 
+// Field splits its path at dots, whereas Property takes each name literally. Both reject the name
+// "id()", which the server would take for the document ID. Property also needs at least one name.
 func TestBuilder_FindsNamesWithDots(t *testing.T) {
 	s := rookerytest.New(t).Session()
 	for i, id := range []string{"a", "b"} {

@@ -190,7 +190,7 @@ func (s *Session) expectedChangeVector(e *entity) *string {
 }
 
 // appendVersion appends the property that specifies the expected version of e. A cluster-wide save
-// sends OriginalChangeVector instead of ChangeVector. That version includes the index of the
+// sends OriginalChangeVector instead of ChangeVector. That version includes the Raft index of the
 // document's atomic guard, a compare-exchange value that the cluster checks.
 func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {

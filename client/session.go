@@ -21,7 +21,7 @@ type Session struct {
 	requestCount int
 
 	readRoute  route  // selects the node for reads while pinnedNode is empty
-	pinnedNode string // URL of the node that accepted the last write or holds the snapshot
+	pinnedNode string // URL of the node of the last write, the snapshot or the subscription batch
 	position   string // covers the session's writes; see Position
 	pending    pendingSave
 

@@ -216,6 +216,9 @@ func TestSessionStore_ConcurrencyOptions(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
+// The server appends a number to an ID that ends in a slash, and generates a GUID for the option
+// ServerID. Without that option, an empty ID means the value's own ID field or, if that is missing
+// or empty, an ID that the client generates from the name of the collection.
 func TestSessionStore_GeneratesAndCompletesIDs(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
@@ -287,6 +290,8 @@ func TestSession_RejectsInvalidUsage(t *testing.T) {
 	wantAs[*client.DecodeError](t, err)
 }
 
+// A session refuses to make more than MaxRequests requests. A negative MaxRequests removes the
+// limit, so that the session can exceed the default of 30.
 func TestSession_RequestLimit(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.SessionWith(client.SessionOptions{MaxRequests: 2})

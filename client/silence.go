@@ -103,7 +103,7 @@ func (s *Store) watchSilence(n node, gracePeriod time.Duration, cancel context.C
 	})
 }
 
-// isSilent reports whether n is silent. It probes n, unless a recent response or probe shows that.
+// isSilent reports whether n is silent, from a recent response or probe, or else by probing n.
 func (s *Store) isSilent(ctx context.Context, n node) bool {
 	return s.probes.IsSilent(n.url, s.config.FailoverTimeout, func() bool { return s.probe(ctx, n) })
 }

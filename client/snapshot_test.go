@@ -141,7 +141,8 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	if u := load[user](t, s, "users/1"); u.Name != "Ada" {
 		t.Errorf("Name = %q, want Ada from the snapshot", u.Name)
 	}
-	must(t, s.SaveChanges(t.Context())) // without changes, the read set is not validated
+	// The session has nothing to write, so the save does not validate its reads.
+	must(t, s.SaveChanges(t.Context()))
 	load[user](t, s, "users/2").Name = "Grace H."
 	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	if !slices.Equal(e.Moved, []string{"users/1"}) || e.ID != "users/1" {
@@ -207,6 +208,8 @@ func TestTransact_PreventsWriteSkew(t *testing.T) {
 	}
 }
 
+// Transact does not repeat a function that returns an error, and saves nothing. After conflicts, it
+// gives up when it has made transactAttemptsMax (20) attempts.
 func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 	store := rookerytest.New(t)
 	errWork, runs := errors.New("wrong"), 0
@@ -222,7 +225,9 @@ func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 		t.Errorf("Exists after a failed transaction = %v, %v, want false, nil", ok, err)
 	}
 	runs = 0
-	err = store.Transact(t.Context(), func(s *client.Session) error { // every attempt conflicts
+	// Every attempt conflicts, because another session changes users/1 after the attempt has read
+	// it.
+	err = store.Transact(t.Context(), func(s *client.Session) error {
 		runs++
 		_, err := s.Exists(t.Context(), "users/1")
 		putDocuments(t, store, map[string]any{"users/1": &user{Age: runs}})

@@ -50,8 +50,9 @@ func (l *pipeListener) Close() error {
 
 func (*pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// firstChange returns the first result of Store.Changes from a mock server. The server reads the
-// watch command and then calls serve.
+// firstChange returns the first result of Store.Changes from a mock server. The server accepts the
+// WebSocket, reads the client's first message, which names the documents to watch, and then calls
+// serve.
 func firstChange(t *testing.T, serve func(ctx context.Context, conn *websocket.Conn)) (client.Change, error) {
 	t.Helper()
 	listener := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
@@ -118,8 +119,9 @@ func TestChanges_ClosesIdleConnection(t *testing.T) {
 	})
 }
 
-// Pings keep the connection alive. The server then confirms the watch with a message that is padded
-// to over 1 MiB, far above the default limit of package websocket.
+// Pings keep the connection alive. The server then confirms the client's request to watch
+// documents, which Store.Changes reports as a change of type Watching. That message is padded to
+// over 1 MiB, far above the default limit of package websocket.
 func TestChanges_AcceptsPingsAndLargeMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		change, err := firstChange(t, func(ctx context.Context, conn *websocket.Conn) {

@@ -28,7 +28,7 @@ type BatchExpiredError struct{ *ServerError }
 
 func (e *BatchExpiredError) Unwrap() error { return e.ServerError }
 
-// redirectError is a response that redirects a worker to another node.
+// redirectError asks a worker to reconnect, to the node at location if that is not empty.
 type redirectError struct {
 	*ServerError
 

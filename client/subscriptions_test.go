@@ -48,6 +48,12 @@ func wantItems[T any](t *testing.T, items []*client.Item[T], want ...string) {
 	}
 }
 
+// The test creates, updates, disables and deletes subscriptions, and checks which documents they
+// deliver after each change. The name of the first subscription has characters that need escaping
+// in a URL.
+//
+// The last part previews a query with TrySubscription. The preview examines all four members, and
+// lists ann, which matches, and bo, for which the query throws an error.
 func TestSubscriptions_Lifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
@@ -105,10 +111,13 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 	})
 }
 
-// Each worker has the name of its strategy as its ID. The TakeOver worker ends the first worker.
-// After the query is updated, the TakeOver worker and the standby must both still be running, and
-// the status must show both of them and one delivered document. Dropping a worker ends that worker,
-// and deleting the subscription ends the standby.
+// Each worker has the name of its strategy as its ID. The OpenIfFree worker comes first, and causes
+// the Concurrent worker to be rejected. The TakeOver worker then replaces it, and the WaitForFree
+// worker waits as a standby.
+//
+// After the query is updated, the TakeOver worker and the standby must both still be running. The
+// status must show owner A, both workers and one delivered document. Dropping a worker ends that
+// worker, and deleting the subscription ends the standby.
 func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
@@ -144,10 +153,12 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	})
 }
 
-// The handler takes 10 seconds, twice the visibility timeout, so it extends each batch. It fails
-// members/bo with a delay of 20 seconds, so the second attempt comes after 30 seconds and, with
-// Retries set to 2, leaves a dead letter. Each delivery is recorded as the ID, the number of the
-// attempt, and the time since the start.
+// The handler takes 10 seconds, twice the visibility timeout, so it calls Batch.Extend to prolong
+// that timeout. It fails members/bo with a delay of 20 seconds, which starts when the handler
+// returns, so the second attempt comes after 30 seconds. With Retries set to 2, that attempt is the
+// last: members/bo must then be the only dead letter, with the error "no stock" and 2 attempts.
+//
+// Each delivery is recorded as the ID, the number of the attempt, and the time since the start.
 func TestConsume_FailsItemsAndExtends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := rookerytest.New(t)

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Transact calls work with a new snapshot session (see [Store.SnapshotSession]) and then saves the
-// session's changes. The transaction is serializable: it behaves as if it had run at a single
-// instant.
+// Transact calls the function work with a new snapshot session (see [Store.SnapshotSession]) and
+// then saves the session's changes. The transaction is serializable: it behaves as if it had run at
+// a single instant.
 //
 // If the transaction conflicts with a concurrent write, Transact calls work again with a new
-// session, making up to 20 attempts within a few seconds. Therefore work must read only through the
-// session, must have no side effects outside it, and must not keep values from an earlier attempt.
+// session, making up to 20 attempts within a few seconds. The function must therefore read only
+// through the session, have no side effects outside it, and keep no values from an earlier attempt.
 //
 // If work returns an error, nothing is saved, and Transact returns the error. If the last attempt
 // fails, Transact returns an error that wraps the error of that attempt, such as a

@@ -59,8 +59,8 @@ func (s *Session) HasChanged(doc any) (bool, error) {
 // WhatChanged returns the unsaved changes of the session. Changes to tracked documents come first,
 // followed by deletions by ID.
 //
-// Each queued command for attachments, counters and other document extensions is listed last, as a
-// change of kind [Changed] without Fields.
+// Each queued command, such as a patch or a change to an attachment, counter or compare-exchange
+// value, is listed last, as a change of kind [Changed] without Fields.
 func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	var changes []DocumentChange
 	for _, e := range s.entities {

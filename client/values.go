@@ -16,7 +16,7 @@ const clusterWide = "ClusterWide"
 // can be updated atomically through any node.
 type Value[T any] struct {
 	Key   string // case-insensitive
-	Index int64  // increases with each change; 0 means that the value does not exist
+	Index int64  // Raft index of the last change, so it only increases; 0 if the value does not exist
 	Value T
 }
 

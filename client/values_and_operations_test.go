@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// A compare-exchange value changes only if the caller has its current index. Otherwise the caller
-// gets the current value.
+// A compare-exchange value changes only if the caller passes its current version number
+// (Value.Index). Otherwise the caller gets the current value.
 func TestValues_ChangeOnlyWithCurrentIndex(t *testing.T) {
 	store := rookerytest.New(t)
 	_, ok, err := client.LoadValue[string](t.Context(), store, "email/ada")

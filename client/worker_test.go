@@ -25,9 +25,11 @@ import (
 // fakeSubscriptionNodes simulates the nodes a, b and c that serve a subscription. The HTTP client
 // of its store follows redirects, as Go's default client does.
 type fakeSubscriptionNodes struct {
-	// stream responds to the nth stream request, counting from 1.
+	// stream responds to the nth request for a stream, counting from 1. A stream is the
+	// long-running HTTP response in which a worker receives its batches, one JSON object per line.
 	stream func(n int, req *http.Request) (*http.Response, error)
-	ack    func(batch string) *http.Response // if nil, acknowledgements succeed
+	// ack responds to acknowledgements and to Batch.Extend. If it is nil, both succeed.
+	ack func(batch string) *http.Response
 
 	mu     sync.Mutex // guards the fields below
 	silent string     // node that responds to no request, or ""
@@ -122,6 +124,8 @@ func redirectTo(host string) (*http.Response, error) {
 	return resp, nil
 }
 
+// errorResponse returns a response with the given status and the message "no". class is the name of
+// the exception in the body, from which the client chooses its error type.
 func errorResponse(status int, class string) *http.Response {
 	return newResponse(status, `{"Type":"Raven.`+class+`","Message":"no"}`)
 }
@@ -136,7 +140,10 @@ func itemLine(id string) string {
 }
 
 const (
-	heartbeat  = "\n"
+	// heartbeat is the blank line that a node sends on a stream to show that it is alive.
+	heartbeat = "\n"
+	// noDocsLeft is the last line of a stream whose worker has processed all documents. It makes
+	// Consume return nil.
 	noDocsLeft = `{"Closed":"done","Type":"Raven.SubscriptionClosedException","NoDocsLeft":true}` + "\n"
 )
 
@@ -212,6 +219,10 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 	})
 }
 
+// The arguments of wantError are the name of the error type that Consume must return, and the
+// response of every node to a request for a stream. Only for a NodesDownError does the worker make
+// more than one such request, because it keeps trying until GiveUpAfter has passed.
+//
 //nolint:bodyclose // the worker closes what the scripted nodes answer
 func TestConsume_EndsWithTypedErrors(t *testing.T) {
 	wantError := func(want string, stream func(*http.Request) (*http.Response, error)) {
@@ -308,6 +319,9 @@ func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 	checkFailover(true, 2*time.Second, heartbeat)                              // silent while idle
 }
 
+// The first stream breaks while the handler is running, and the second never sends a heartbeat. The
+// worker reports these two lost connections to OnRetry. It does not report the rejections that
+// follow, because it overcomes them quickly.
 func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
@@ -334,9 +348,9 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 	})
 }
 
-// The node reports every batch as expired. The worker learns this from Extend for batch 1, which it
-// then does not acknowledge, and from the acknowledgement for batch 2. It reports both to OnRetry,
-// and stays on the same stream.
+// For every batch, the node responds that the visibility timeout has expired. The worker learns
+// this from Extend for batch 1, which it then does not acknowledge, and from the acknowledgement
+// for batch 2. It reports both to OnRetry, and stays on the same stream.
 func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSubscriptionNodes{ack: func(string) *http.Response { return errorResponse(409, "BatchExpiredException") }}

@@ -74,7 +74,7 @@ func gzipBytes(data []byte, level int) []byte {
 
 // buildAr returns an ar archive, with the files in the given order. See deb(5). Each file has a
 // header of fixed-width fields (name, time, user, group, mode, size), and is padded to an even
-// length.
+// length. The bit 0o100000 in the mode marks a regular file.
 func buildAr(modTime time.Time, files ...file) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {

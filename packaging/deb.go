@@ -14,6 +14,8 @@ import (
 //go:embed debian
 var maintainerScripts embed.FS
 
+// environmentFilePath is where the package installs environmentFile, which has the server's
+// settings.
 const settingsFile = "etc/rookery/rookery.env"
 
 var debianArchitectures = map[string]string{"amd64": "amd64", "arm64": "arm64", "386": "i386", "arm": "armhf"}
@@ -67,8 +69,8 @@ func debianPackage(b build) (file, error) {
 		installedKiB += (len(f.data) + 1023) / 1024
 	}
 	slices.Sort(sums)
-	// Only root may read the settings file, because an operator may add a join token or a password
-	// to it.
+	// Only root may read the environment file, because an operator may add a join token or a
+	// password to it.
 	files = append(files, file{settingsFile, 0o600, environmentFile})
 
 	controlFiles := []file{

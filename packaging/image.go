@@ -25,7 +25,9 @@ type object = map[string]any
 var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][a-z0-9._/-]*):(\w[\w.-]{0,127})$`)
 
 // imageArchive builds an OCI image layout (image-spec 1.1), plus the manifest.json that older
-// versions of Docker read.
+// versions of Docker read. The layout has three blobs, in this order: the layer, the configuration
+// and the manifest. Each is stored under its digest, and referred to by a descriptor, which addBlob
+// returns.
 func imageArchive(b build) (file, error) {
 	nameParts := imageName.FindStringSubmatch(b.image)
 	if nameParts == nil {
@@ -133,8 +135,8 @@ func (b build) rootFileSystem() ([]byte, error) {
 func rootCertificates() []byte {
 	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
 	for root := range bundle.Roots() {
-		// omit roots with a constraint, such as distrust after a date, because PEM cannot express
-		// it
+		// Omit the roots that have a constraint, such as distrust after a date, because PEM cannot
+		// express constraints.
 		if root.Constraint == nil {
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}

@@ -1,8 +1,8 @@
 // Package studio embeds the Studio, Rookery's web interface, in the binary, and serves it.
 //
-// Start at [Handler]. The sources, in Svelte and TypeScript, are in ui; ui/src/views.ts lists every
-// view. "make studio" builds them into dist, which is committed so that building Rookery does not
-// require Node.js.
+// Start at [Handler]. The sources, in Svelte and TypeScript, are in the directory ui;
+// ui/src/views.ts lists every view. "make studio" builds the sources into the directory dist, which
+// is committed so that building Rookery does not require Node.js.
 //
 // The Studio uses only the public HTTP API. If a view needs new data, add a public route for it.
 //

@@ -33,9 +33,10 @@ var dist embed.FS
 // An asset is a file that is ready to be served.
 type asset struct {
 	contentType string
-	etag        string
-	plain       []byte
-	gzipped     []byte // nil if compression does not make it smaller
+	// etag is the value of the HTTP header ETag: a quoted hash of the content.
+	etag    string
+	plain   []byte
+	gzipped []byte // nil if compression does not make it smaller
 }
 
 // Handler returns a handler that serves the Studio and the pages of the manual under Path. It is

@@ -13,8 +13,9 @@ import (
 // back, so it is a lower bound on the cost of a durable PUT.
 type appender struct {
 	journal *os.File
-	writeMu sync.Mutex // held by the goroutine that writes a group; guards off, the file offset of the next write
-	off     int64
+	writeMu sync.Mutex // held by the goroutine that writes a group; guards the field offset
+	// position in the file of the next write
+	off int64
 
 	mu   sync.Mutex   // guards the fields below
 	next *appendGroup // collects appends while the previous group is being written

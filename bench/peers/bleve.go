@@ -53,6 +53,8 @@ func (b *bleveIndex) Index() error {
 	return nil
 }
 
+// Search requests the 10 best texts that contain any of the words. It returns an error if no text
+// matches.
 func (b *bleveIndex) Search(words string) error {
 	query := bleve.NewMatchQuery(words)
 	query.SetField("Text")

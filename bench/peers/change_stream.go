@@ -65,8 +65,9 @@ func (s *changeStream) Load(count uint64) error {
 	return nil
 }
 
-// Read consumes events in batches. Unlike a Rookery worker, it does not save its position after
-// each batch.
+// Read reads count orders from the change stream, and calls the function each with the order number
+// (the field No) of every order. If decode is set, it first decodes each batch into workload.Order
+// values. Unlike a Rookery subscription worker, it does not save its position after each batch.
 func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTimeout)
 	defer cancel()

@@ -27,8 +27,9 @@ type subject struct {
 	workloads  []string // the workloads that apply to the subject; nil means all of its kind
 }
 
-// baselineWorkloads returns the workloads for the subject "durable", a bare HTTP server that
-// appends request bodies to a file and cannot read them back.
+// durableServerWorkloads returns the workloads for the subject "durable", a bare HTTP server that
+// appends the body of each PUT to a file, and responds to each GET with a fixed body. It cannot
+// read documents back, so it supports only plain puts and gets.
 func baselineWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,

@@ -25,8 +25,9 @@ func busyTime() time.Duration {
 		return 0
 	}
 	var busy time.Duration
-	// Sum all columns but idle and iowait. The columns are: cpu user nice system idle iowait irq
-	// softirq steal.
+	// The columns are: cpu user nice system idle iowait irq softirq steal. Sum the times other than
+	// idle and iowait. Skip any later columns too: they are the times of virtual machines, which
+	// user and nice already include.
 	for i, field := range strings.Fields(lines.Text()) {
 		if i == 0 || i == 4 || i == 5 || i > 8 {
 			continue

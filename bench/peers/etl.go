@@ -51,6 +51,7 @@ func (w warehouse) ConnectionString() string {
 	return fmt.Sprintf("Host=%s;Port=%s;Database=postgres;Username=bench", host, port)
 }
 
+// Run executes SQL statements, and returns the number of rows in the result of the last one.
 func (w warehouse) Run(statements string) (int, error) {
 	results, err := w.conn.Exec(context.Background(), statements).ReadAll()
 	if err != nil {

@@ -17,13 +17,15 @@ import (
 
 // historyColumns is the header of the history file, which holds the medians of earlier runs,
 // tab-separated and oldest first. Runs are made on different machines, so only the ratios between
-// values of one run are meaningful. Of some runs, the file has only these ratios. Their lines have
-// the unit "relative": for example, 1 for Rookery and 0.4 for a peer.
+// values of one run are meaningful.
+//
+// For some runs, the file records no absolute values. Their lines have the unit "relative", and
+// their values are scaled: for example, 1 for Rookery and 0.4 for a peer.
 const historyColumns = "date\tcommit\tworkload\tsubject\tmedian\tunit"
 
 // historyEntry is one result of an earlier run.
 type historyEntry struct {
-	run string // date and commit
+	run string // identifies the run by its date and the Git commit that it measured
 	measurement
 }
 
@@ -50,7 +52,8 @@ func parseHistory(text string) ([]historyEntry, error) {
 	return list, nil
 }
 
-// appendHistory appends one line to dst for each result of a run of commit.
+// appendHistory appends one line to dst for each result of a run. commit is the Git commit that the
+// run measured.
 func appendHistory(dst []byte, day time.Time, commit string, results []workload.Result) []byte {
 	for _, r := range results {
 		dst = fmt.Appendf(dst, "%s\t%s\t%s %s\t%s\t%.4g\t%s\n", day.Format(time.DateOnly), commit, r.Kind, r.Name,
@@ -141,7 +144,8 @@ func printDrifts(w io.Writer, list []drift, tolerance float64) error {
 }
 
 // compareWithHistory prints how the ratios of the current run compare with the history in file. If
-// commit is not empty, it also appends the run's medians to the file under that commit.
+// commit, the Git commit that was measured, is not empty, compareWithHistory also appends the run's
+// medians to the file under that commit.
 func compareWithHistory(w io.Writer, file string, tolerance float64, commit string, results []workload.Result, current []goalResult) error {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -12,9 +12,10 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// sampleHistory has two runs. In the first, Rookery's ratios are 3 (puts, to postgres), 0.75 (puts,
-// to durable) and 0.5 (disk usage, to postgres). The second run is recorded only as a ratio, 0.5
-// (puts, to durable), and did not measure PostgreSQL.
+// sampleHistory has two runs. In the first, Rookery's put rate is 3 times that of the subject
+// "postgres" and 0.75 times that of the subject "durable", and its disk usage is 0.5 times that of
+// "postgres". The second run records only one ratio, a put rate of 0.5 times that of "durable"; it
+// did not measure PostgreSQL.
 const sampleHistory = historyColumns + `
 2026-01-01	aaaaaaa	http put/32	rookery	3000	1/s
 2026-01-01	aaaaaaa	http put/32	postgres	1000	1/s
@@ -57,13 +58,13 @@ func TestDrifts_CompareWithNewestRecordedRatio(t *testing.T) {
 			httpMeasurement("durable", workload.HTTPPut32, durable),
 		}
 	}
-	// ratios 3 to postgres and 0.5 to durable, as in the history
+	// The ratios are 3 against "postgres" and 0.5 against "durable", as in the history.
 	check(putRates(300, 100, 600), 0.1)
 	// 2.4 instead of 3: 20% worse, within the tolerance
 	check(putRates(300, 125, 600), 0.3)
 	check(putRates(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
-	// The ratio to durable is 0.3, against 0.5 in the newest run. The ratio to postgres has
-	// improved.
+	// The ratio against "durable" is 0.3, down from 0.5 in the newest run. The ratio against
+	// "postgres" has improved.
 	check(putRates(300, 50, 1000), 0.3, "http put/32 against durable")
 	check([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
@@ -75,8 +76,8 @@ func TestDrifts_CompareWithNewestRecordedRatio(t *testing.T) {
 }
 
 // A recorded run becomes the baseline for the next run. All three runs have the ratio 1, where the
-// history has 3. The first has no commit, so it is not recorded. The second is recorded, but is
-// still compared with the old history. The third is compared with the second.
+// history has 3. The first names no Git commit, so it is not recorded. The second is recorded, but
+// is still compared with the old history. The third is compared with the second.
 func TestCompareWithHistory_RecordsRunAsNextBaseline(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.tsv")
 	if err := os.WriteFile(file, []byte(sampleHistory), 0o600); err != nil {

@@ -16,17 +16,20 @@ import (
 // map. The engine cannot recover, and wraps around at the end of its file.
 type limitEngine struct {
 	journal *os.File
-	off     int64
-	buffer  []byte // aligned to directIOBlockBytes
+	// position in the file of the next write
+	off    int64
+	buffer []byte // aligned to directIOBlockBytes
 
 	mu   sync.RWMutex // guards rows
 	rows map[string][]byte
 }
 
 const (
+	// alignment that direct I/O requires of buffers, file offsets and write sizes
 	directIOBlockBytes = 4096
 	journalFileBytes   = 512 << 20
-	writeBufferBytes   = 4 << 20
+	// maximum size of one write to the journal
+	writeBufferBytes = 4 << 20
 )
 
 func openLimit(dir string) (workload.Engine, error) {
@@ -84,7 +87,7 @@ func (e *limitEngine) Scan(each func(key, value []byte)) error {
 	return nil
 }
 
-// Settle does nothing, because the engine never flushes.
+// Settle does nothing, because the engine has no data file to which it could flush its journal.
 func (e *limitEngine) Settle() error { return nil }
 
 func (e *limitEngine) Close() error { return e.journal.Close() }

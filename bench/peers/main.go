@@ -9,6 +9,10 @@
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
 //
+// As in package workload, a subject is a system under test, a round measures each selected workload
+// once, and an order is a generated JSON document that describes a purchase and is identified by
+// its number.
+//
 // The subcommands measure the following:
 //   - engine: a storage engine. The subject "limit" is a minimal engine that shows how fast any
 //     engine could be on this machine.
@@ -21,7 +25,11 @@
 //   - etl: ETL from Rookery to PostgreSQL, against a plain COPY.
 //
 // The subcommand serve is a bare net/http server, which "rookery-bench http -subject nethttp -bin
-// peers" starts. With -history, compare also checks its ratios against earlier runs.
+// peers" starts.
+//
+// The subcommand compare divides Rookery's results by the peers' results, and checks these ratios
+// against the goals in goals.go. With -history, it also checks them against the ratios of earlier
+// runs.
 //
 // The command is a separate module, so that the peers do not become dependencies of Rookery.
 package main

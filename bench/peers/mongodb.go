@@ -87,6 +87,8 @@ func (s *replicaSet) collection(w any) *mongo.Collection {
 		options.Collection().SetWriteConcern(&writeconcern.WriteConcern{W: w, Journal: new(true)}))
 }
 
+// Writer returns a function that inserts one order, with the write concern 1 for workload.PutLocal
+// and "majority" for workload.PutMajority. It returns nil for other workloads.
 func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
 	w, ok := map[string]any{workload.PutLocal: 1, workload.PutMajority: "majority"}[name]
 	if !ok {

@@ -14,8 +14,9 @@ import (
 // bulkLoadWorkloads lists the workloads that run on a standalone mongod.
 var bulkLoadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
 
-// standalone is a single mongod without an oplog, for the bulk load workloads. Its clients share
-// the driver's connection pool.
+// standalone is a single mongod without an oplog, for the bulk load workloads. It does not belong
+// to a replica set: it embeds replicaSet only to reuse the handling of the process, the client and
+// the orders. All its connections share the driver's connection pool.
 type standalone struct{ *replicaSet }
 
 func openStandalone(dir string, orders workload.OrderGenerator) (workload.Database, error) {

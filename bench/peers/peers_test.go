@@ -76,7 +76,8 @@ func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
 	check(nil)
 }
 
-// A subject gets only the workload names of its kind. The name "put/1" exists in both kinds.
+// A subject gets only the workload names of its kind. The name "put/1" exists in both the kind
+// "engine" and the kind "http".
 func TestOnlyFlag_FiltersByKind(t *testing.T) {
 	check := func(kind, want string, names ...string) {
 		t.Helper()

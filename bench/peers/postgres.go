@@ -30,13 +30,14 @@ var statements = map[string]string{
 // at no measurable cost.
 const copyRows = 10_000
 
-// postgres is a workload.Database on a PostgreSQL cluster that was started for it.
+// postgres is a workload.Database on a single PostgreSQL server that was started for it.
 type postgres struct {
 	*postgresCluster
 	orders workload.OrderGenerator
 }
 
-// openPostgres creates a cluster in dir, with the table of orders.
+// openPostgres starts a PostgreSQL server with a new data directory dir, and creates the table of
+// orders.
 func openPostgres(dir string, orders workload.OrderGenerator) (workload.Database, error) {
 	cl, err := newPostgresCluster(dir)
 	if err != nil {
@@ -73,8 +74,8 @@ func (db *postgres) PatchAll() error {
 // WaitForIndexes does nothing, because PostgreSQL updates indexes together with the table.
 func (db *postgres) WaitForIndexes() error { return nil }
 
-// DiskUsage returns the disk usage after a checkpoint, which releases the log files that are no
-// longer needed.
+// DiskUsage returns the disk usage after a checkpoint, which releases the files of the write-ahead
+// log that are no longer needed.
 func (db *postgres) DiskUsage() (int64, error) {
 	if err := db.exec("checkpoint"); err != nil {
 		return 0, err
@@ -82,7 +83,7 @@ func (db *postgres) DiskUsage() (int64, error) {
 	return workload.AllocatedBytes(db.dir)
 }
 
-// Restart crashes the cluster, and returns the time from its next start until an order has been
+// Restart crashes the server, and returns the time from its next start until an order has been
 // read.
 func (db *postgres) Restart() (time.Duration, error) {
 	if err := db.crash(); err != nil {

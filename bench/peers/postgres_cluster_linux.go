@@ -26,7 +26,8 @@ import (
 const (
 	clusterStartTimeout = 2 * time.Minute // includes the replay of the log after a crash
 	clusterStopTimeout  = time.Minute
-	// not shorter, because each connection attempt makes the server fork a process
+	// readyPollInterval is the time between attempts to connect to a server that is starting. A
+	// shorter interval would slow the start, because each attempt makes the server fork a process.
 	readyPollInterval = 10 * time.Millisecond
 )
 

@@ -10,8 +10,8 @@ import (
 )
 
 // Names of the backup workloads. A logical backup is a dump of the documents, and a snapshot is a
-// physical backup of the data file's pages. Rates are in orders per second, measured until the
-// output is durable.
+// physical backup of the data file's pages. In log shipping, a continuous backup copies new journal
+// records to its target. Rates are in orders per second, measured until the output is durable.
 const (
 	BackupLogical   = "backup/logical"
 	RestoreLogical  = "restore/logical"
@@ -98,8 +98,8 @@ func (r *backupRound) run(db Dumper) error {
 	if conn.Close(); err != nil {
 		return err
 	}
-	// Wait until the loaded orders are flushed. Rookery also throttles a backup if there were
-	// recent commits.
+	// Wait until the loaded orders are flushed. Without this pause, Rookery would also throttle the
+	// first backup, as it does whenever there were recent commits.
 	<-time.After(r.config.duration())
 	if err := r.measureLogicalBackups(db); err != nil {
 		return err

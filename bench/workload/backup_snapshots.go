@@ -54,7 +54,7 @@ func copyFile(from, to string) error {
 
 // measureClientLatency measures the latency of clients in four phases: without a backup, during a
 // snapshot, without a backup again, and during log shipping. A warm-up, whose latencies are
-// discarded, comes first. The last step checks that log shipping kept up with the clients.
+// discarded, comes first. At the end, it checks that log shipping kept up with the clients.
 func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 	clients, duration := &steadyClients{orderCount: r.count}, r.config.duration()
 	for range steadyConns {

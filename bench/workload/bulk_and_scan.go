@@ -40,7 +40,8 @@ func (r *engineRound) measureBulk() error {
 // dataBytes returns the total size of the loaded keys and documents.
 func (r *engineRound) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
 
-// measureDisk measures the disk space that the files occupy, relative to dataBytes.
+// measureDisk measures the disk space that the engine occupies, relative to dataBytes. The result
+// FileLoad counts only its data files, and DiskLoad counts all of its files.
 func (r *engineRound) measureDisk() error {
 	allPaths := []string{r.dir}
 	dataPaths := allPaths
@@ -90,7 +91,7 @@ func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey fun
 	return nil
 }
 
-// measureScan reads all rows in key order, repeatedly, for at least a third of the usual duration.
+// measureScan reads all rows in key order, repeatedly, for at least a third of Config.duration.
 func (r *engineRound) measureScan() error {
 	if !r.config.wants(Scan) {
 		return nil
@@ -101,7 +102,8 @@ func (r *engineRound) measureScan() error {
 		var n, bytes uint64
 		err := r.engine.Scan(func(key, value []byte) {
 			n++
-			// adding a bit of the value forces the engine's memory to be read
+			// Adding the lowest bit of the value's first byte forces the engine's memory to be
+			// read.
 			bytes += uint64(len(key)) + uint64(len(value)) + uint64(value[0]&1)
 		})
 		if err != nil {

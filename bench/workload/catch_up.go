@@ -20,6 +20,7 @@ const (
 	CatchUpIdle        = "catch-up/idle" // the same, without clients
 )
 
+// catchUpDatabase is the name of the database that gets the new replica.
 const catchUpDatabase = "fed"
 
 // RunCatchUp measures how filling a new replica affects the clients of its mentor. It runs three
@@ -111,8 +112,8 @@ func (r *catchUpRound) hasAllOrders(node int) bool {
 		stats.CountOfDocuments >= r.orderCount
 }
 
-// addReplica adds a replica on C with A as its mentor, and calls meanwhile repeatedly until the
-// replica has all orders. It returns how long that took.
+// addReplica adds a replica on C with A as its mentor, and returns how long the replica took to
+// receive all orders. It calls betweenChecks before each check of the replica's progress.
 func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error) {
 	began := time.Now()
 	err := r.cluster.database(2, catchUpDatabase).doOnNewConn("PUT", "/admin/databases/node?node=C&mentor=A&name="+catchUpDatabase, nil)

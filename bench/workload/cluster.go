@@ -107,7 +107,9 @@ func (r *clusterRound) run() error {
 	return nil
 }
 
-// measureWrites measures the rate of a workload, and records it under name.
+// measureWrites measures the rate of the write functions that Cluster.Writer returns for workload,
+// and records it under resultName. The two differ for put/slow, which uses the writes of
+// put/majority. It records nothing if the cluster does not support workload.
 func (r *clusterRound) measureWrites(name, workload string, clients int) (err error) {
 	writers := make([]func(uint64) error, clients)
 	for i := range writers {

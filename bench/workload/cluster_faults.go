@@ -102,9 +102,9 @@ func (r *clusterRound) addPercentiles(medianName, p99Name string, times []time.D
 	r.results.add(p99Name, "µs", float64(times[len(times)*99/100].Microseconds()))
 }
 
-// measureCatchUp stops the third node, loads orders into the other two, and measures how fast the
-// third node receives them after its restart. The baseline is the same load into the unreplicated
-// database.
+// measureCatchUp shuts down the third node, loads orders into the other two, and measures how fast
+// the third node receives them after its restart. The baseline is the same bulk load into the
+// unreplicated database.
 func (r *clusterRound) measureCatchUp(cluster *httpCluster) error {
 	count := r.config.bulkCount() / 5
 	first := r.lastNumber.Add(count) - count + 1
@@ -139,6 +139,7 @@ func (r *clusterRound) measureCatchUp(cluster *httpCluster) error {
 // node.
 const outageDuration = 1500 * time.Millisecond
 
+// measureKills measures KillGap and KillErrors: each node in turn is killed, and later restarted.
 func (r *clusterRound) measureKills(cluster *httpCluster) error {
 	return r.measureFailover(cluster, KillGap, KillErrors, func(p *process) error {
 		p.kill()
@@ -147,14 +148,18 @@ func (r *clusterRound) measureKills(cluster *httpCluster) error {
 	}, cluster.restart)
 }
 
+// measureFreezes measures StopGap and StopErrors: each node in turn is paused with SIGSTOP, and
+// then continues.
 func (r *clusterRound) measureFreezes(cluster *httpCluster) error {
 	return r.measureFailover(cluster, StopGap, StopErrors, func(p *process) error { return p.freeze(outageDuration) }, func(int) error { return nil })
 }
 
-// measureFailover fails each node in turn while clients use all nodes. It records the longest
-// request under gapName, and the number of errors under errorsName. fail causes the outage of a
-// node, and returns after outageDuration. recoverNode brings the node back once the clients have
-// stopped.
+// measureFailover makes each node in turn unavailable while clients save and load orders. Each
+// client has its own routing key, which spreads the clients over all nodes. measureFailover records
+// the longest request under gapName, and the number of errors under errorsName.
+//
+// causeOutage makes a node unavailable, and returns after outageDuration. recoverNode brings the
+// node back once the clients have finished.
 func (r *clusterRound) measureFailover(
 	cluster *httpCluster, gapName, errorsName string, fail func(*process) error, recoverNode func(node int) error,
 ) error {

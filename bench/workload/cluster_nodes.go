@@ -45,6 +45,8 @@ type httpCluster struct {
 	store     *goclient.Store
 }
 
+// start starts three nodes, of which the second and third join the first. It then creates the
+// replicated database, and opens a store of the Go client for it.
 func (h *httpCluster) start() (err error) {
 	var join []string
 	for i := range 3 {
@@ -109,8 +111,9 @@ func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
 }
 
 // Writer returns a write function with its own connection to the first node. The function stores an
-// order or, for the Raft workloads, creates a compare-exchange value. Each request carries an ID
-// that would make a retry safe, as the requests of the peers' drivers do.
+// order or, for raft/32 and raft/256, creates a compare-exchange value; "index=0" requires that its
+// key does not exist yet. Each request carries an ID that would make a retry safe, as do the
+// requests that the drivers of the compared products send.
 func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	c, err := h.connect(0, replicatedName)
 	switch {
@@ -168,8 +171,8 @@ func (h *httpCluster) Close() (err error) {
 	return err
 }
 
-// WaitUntil polls cond until it returns true, for at most two minutes. what describes the condition
-// in the error.
+// WaitUntil polls cond until it returns true, for at most two minutes. The error for a timeout
+// includes description, which states the condition.
 func WaitUntil(what string, cond func() bool) error {
 	for began := time.Now(); !cond(); <-time.After(pollInterval) {
 		if time.Since(began) > requestTimeout {

@@ -17,7 +17,8 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	// if positive, replaces the default of the method duration; set by tests and RunRegress
+	// if positive, the value that Config.duration returns instead of its default; set by tests and
+	// RunRegress
 	durationOverride time.Duration
 	quiet            bool // do not print the description of the machine
 }

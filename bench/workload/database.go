@@ -43,8 +43,9 @@ type Conn interface {
 // IndexedDatabase is a Database that can query orders by field.
 type IndexedDatabase interface {
 	Database
-	// CreateIndex creates an index on a field of the orders, in the way that takes a user the least
-	// effort, and waits until all orders are indexed.
+	// CreateIndex creates an index on a field of the orders, and waits until all orders are
+	// indexed. It uses the way that takes a user the least effort: in Rookery, a query that creates
+	// an auto-index.
 	CreateIndex(field string) error
 	// DefineIndex creates a user-defined index on a field. The new index is separate from any
 	// existing index.
@@ -141,7 +142,7 @@ const (
 	HTTPIndex1M   = "index/1m"   // orders per second while a new index is built over a million orders
 	HTTPIndexLINQ = "index/linq" // the same for an index whose map is written in C#
 	HTTPIndexJS   = "index/js"   // the same in JavaScript
-	HTTPGroup1M   = "group/1m"   // group with a million orders
+	HTTPGroup1M   = "group/1m"   // like HTTPGroup, with a million orders
 )
 
 // millionWorkloads lists the workloads that run on a million orders.

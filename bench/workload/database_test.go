@@ -54,6 +54,8 @@ func (d *memoryDatabase) EnableRevisions() error { return nil }
 
 func (d *memoryDatabase) WaitForIndexes() error { return nil }
 
+// memoryConn is a connection to a memoryDatabase. Its reads and patches only check that the orders
+// exist (see Patch), and its other writes only record new order numbers (see Load).
 type memoryConn struct {
 	db    *memoryDatabase
 	known map[uint64]bool

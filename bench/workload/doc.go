@@ -9,8 +9,12 @@
 // bench/peers are thin wrappers around this package.
 //
 // The package uses these terms:
+//   - A workload is one measured quantity. It has a name such as "bulk" or "put/32", which the flag
+//     -only accepts, and by which comments refer to it.
 //   - An order is a generated JSON document that describes a purchase. It is identified by its
 //     number.
+//   - To load orders is to store many of them in bulk. Client load, in contrast, is the traffic
+//     that clients send during a measurement.
 //   - A round measures each selected workload once. A Result is the median of the rounds.
 //   - A step is the function that each goroutine of a timed loop calls repeatedly, for example to
 //     send one request. The parameter g is the number of that goroutine. See measure and

@@ -13,7 +13,7 @@ const (
 	// orderBytes is the size of a document in the workloads that run on a server.
 	orderBytes    = 1024
 	seed          = 20260101
-	templateCount = 512 // number of distinct documents, which are used in rotation
+	templateCount = 512 // number of pregenerated templates, which the documents use in rotation
 	numberOffset  = 7   // offset of a document's number, right after {"No":"
 	// numberBytes is the length of a document's number, which is written in hexadecimal.
 	numberBytes = 16
@@ -33,8 +33,9 @@ func appendAscendingKey(dst []byte, i uint64) []byte {
 	return binary.BigEndian.AppendUint64(dst, mix(i+seed))
 }
 
-// mix is the finalizer of SplitMix64 (Steele, Lea, Flood: Fast Splittable Pseudorandom Number
-// Generators, 2014).
+// mix maps x to a number that looks random; different inputs give different results. It is the
+// finalizer of SplitMix64 (Steele, Lea, Flood: Fast Splittable Pseudorandom Number Generators,
+// 2014).
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

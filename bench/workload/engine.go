@@ -177,7 +177,7 @@ func (r *engineRound) run(dir string) error {
 	return nil
 }
 
-// withEngine opens an engine in dir, runs the steps, and closes the engine.
+// withEngine opens an engine in dir, runs the measurements in order, and closes the engine.
 func (r *engineRound) withEngine(dir string, steps ...func() error) (err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -80,7 +80,7 @@ type etlRound struct {
 }
 
 // runETLRounds runs the rounds of an ETL benchmark. In each round, it starts a source server, loads
-// the orders into it, and calls measure. known lists the workloads that c.Only may name.
+// the orders into it, and calls measureRound. known lists the workloads that c.Only may name.
 func runETLRounds(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -128,10 +128,12 @@ func (r *etlRound) loadSource() error {
 	began := time.Now()
 	err = conn.Load(1, r.count)
 	r.loadTime = time.Since(began)
-	<-time.After(r.config.duration()) // wait until the load is flushed and the database counts as idle
+	<-time.After(r.config.duration()) // let the source flush the loaded orders before any ETL is measured
 	return err
 }
 
+// measureRate times work, which processes all orders, and records its rate under name. It first
+// syncs the disks, so that earlier writes are not measured.
 func (r *etlRound) measureRate(name string, work func() error) error {
 	syncDisks()
 	began := time.Now()
@@ -165,7 +167,7 @@ func (r *etlRound) createTask(kind, connection, script, extraProperties string) 
 }
 
 // startTaskAndWait creates an ETL task to another Rookery database, and waits until that database
-// has all orders.
+// has all orders. It returns a function that deletes the task.
 func (r *etlRound) startTaskAndWait(destination *httpDatabase, script string) (remove func() error, _ error) {
 	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, destination.name, destination.host), script, "")
 	if err != nil {

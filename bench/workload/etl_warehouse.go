@@ -8,7 +8,8 @@ import (
 
 // Warehouse is a PostgreSQL server that serves as the ETL destination.
 type Warehouse interface {
-	// ConnectionString returns the server's connection string in the format of Npgsql.
+	// ConnectionString returns the server's connection string in the format of Npgsql, the .NET
+	// driver for PostgreSQL: "Host=...;Port=...;Database=...".
 	ConnectionString() string
 	// Run executes statements, and returns the number of rows that the last one returned.
 	Run(statements string) (rows int, err error)

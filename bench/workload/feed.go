@@ -14,8 +14,8 @@ const (
 	ReadDecoded = "read/decoded" // orders per second, each decoded into an Order
 )
 
-// FeedBatch is the maximum batch size that a consumer requests. It is the default of the official
-// clients.
+// FeedBatch is the maximum batch size that a consumer requests. It is the default of RavenDB's
+// official clients.
 const FeedBatch = 4096
 
 // Feed is a server from which a consumer reads all orders, in the order in which they were stored.
@@ -86,9 +86,9 @@ func measureFeedReads(c *Config, feed Feed, collected *results) error {
 	return nil
 }
 
-// readTenths reads count orders, which must be a multiple of ten. It returns the start time,
-// followed by the time at which each tenth was complete. It returns an error unless every order
-// arrives exactly once and in order.
+// readTenths reads count orders; count must be a multiple of ten. It returns the start time,
+// followed by the time at which each tenth of the orders had arrived. It returns an error unless
+// every order arrives exactly once and in sequence.
 func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err error) {
 	var received uint64
 	var sequenceErr error

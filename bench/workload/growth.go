@@ -9,7 +9,7 @@ import (
 )
 
 // Growth is the range of database sizes, in orders, at which requests are measured. The size starts
-// at From and grows tenfold at each step, up to To.
+// at From and grows tenfold from one measurement to the next, up to To.
 type Growth struct{ From, To uint64 }
 
 // sizes returns the number of orders at each measurement, in ascending order.

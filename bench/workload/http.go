@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// pollInterval is the interval at which the state of an operation is polled.
+// pollInterval is the time between two checks while the benchmark waits for an operation or another
+// condition.
 const pollInterval = 10 * time.Millisecond
 
 // Server selects the server that RunHTTP measures: either a running server, or a program to start
@@ -154,7 +155,8 @@ var mapTemplates = map[Language]string{
 
 func (d *httpDatabase) DefineIndex(field string) error { return d.DefineScriptedIndex(LINQ, field) }
 
-// DefineScriptedIndex puts an index definition in the form that the official clients send.
+// DefineScriptedIndex creates the index from a definition in the form that RavenDB's official
+// clients send, and waits until the index is up to date.
 func (d *httpDatabase) DefineScriptedIndex(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
 	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))

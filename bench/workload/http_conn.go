@@ -100,7 +100,7 @@ func (c *httpConn) Load(first, count uint64) error {
 }
 
 // appendPut appends the command that stores an order, preceded by a comma if comma is set. The
-// properties are in the order in which the official clients write them.
+// properties have the same sequence as in the requests of RavenDB's official clients.
 func (c *httpConn) appendPut(dst []byte, order uint64, comma bool) []byte {
 	if comma {
 		dst = append(dst, ',')

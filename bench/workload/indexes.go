@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// groupQueryRuns is the number of times that the group query is timed. The fastest run counts,
-// because the others include unrelated delays.
+// groupQueryRuns is the number of times that the group query (Conn.Group, which counts the orders
+// of each company) is timed. The fastest run counts, because the others include unrelated delays.
 const groupQueryRuns = 9
 
 // ExtractCompany returns the value of the field Company in the JSON of an order, without quotes.

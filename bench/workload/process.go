@@ -24,7 +24,9 @@ type process struct {
 	err  error         // result of cmd.Wait; valid once done is closed
 }
 
-// startServer starts s.Bin with its data in dir and waits for its address.
+// startServer starts s.Bin with its data in dir, on a free loopback port and without logging, and
+// waits for its address. The arguments are compatible with RavenDB's; Rookery ignores
+// License.Eula.Accepted.
 func startServer(s Server, dir string) (*process, error) {
 	args := append([]string{
 		"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, "--Setup.Mode=None",

@@ -95,7 +95,7 @@ func (r *engineRound) groupCommitRate(nextDocument *atomic.Uint64, writers int, 
 // group meanwhile.
 type groupCommitter struct {
 	engine   Engine
-	commitMu sync.Mutex // held by the goroutine that runs a group
+	commitMu sync.Mutex // held by the goroutine that collects a group and passes it to the engine
 
 	mu      sync.Mutex // guards the fields below
 	changed sync.Cond  // signaled when a put arrives, when a group is durable, and on close; uses mu
@@ -166,9 +166,10 @@ func (gc *groupCommitter) run() {
 	}
 }
 
-// runGroup waits for commitMu and for the first put. It then commits the pending puts, and any that
-// arrive while the engine has to wait. It leaves g empty if the committer is closed and no puts
-// remain.
+// runGroup waits for commitMu and for the first put, and then commits the pending puts as the group
+// g. A PipelinedEngine may also take puts that arrive while it waits for earlier commits. The
+// returned function blocks until the group is durable. runGroup leaves g empty if the committer is
+// closed and no puts remain.
 func (gc *groupCommitter) runGroup(g *commitGroup) (wait func() error, err error) {
 	gc.commitMu.Lock()
 	defer gc.commitMu.Unlock()

@@ -17,10 +17,12 @@ import (
 var regressWorkloads = []string{HTTPBulk1, HTTPGet32, HTTPPut1, HTTPPut32, HTTPPatchAll, HTTPIndex, HTTPFind32, HTTPPutRevisions}
 
 const (
-	pairsMin = 4 // fewer pairs give no useful estimate of the noise
-	// slowdownMin is the threshold for reporting a change: a smaller one is not reported, even if
-	// it is statistically significant. Two builds of the same source can differ by this much,
-	// because of code layout.
+	// pairsMin is the least number of pairs, where a pair is one measurement of each build. Fewer
+	// pairs give no useful estimate of the noise.
+	pairsMin = 4
+	// changeMin is the threshold for reporting a slowdown or a speedup, as a fraction of the rate:
+	// a smaller change is not reported, even if it is statistically significant. Two builds of the
+	// same source can differ by this much, because of code layout.
 	slowdownMin = 0.03
 )
 

@@ -11,7 +11,8 @@ import (
 )
 
 // This file sets up a secured server and a server with followers. Running the same workloads on
-// them shows the cost of each setup.
+// them shows the cost of each setup. A follower here is a node that replicates the database but
+// serves no measured client; the term does not refer to Raft.
 
 // securedArgs holds the arguments for a server that accepts only TLS, and requests a certificate
 // from each client.
@@ -46,8 +47,8 @@ func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, 
 }
 
 // settlePause keeps the polling of Settle below 20 requests per second. At that rate or above, a
-// mentor takes the polls for client traffic, and throttles the catch-up of a follower that is far
-// behind. Any of the polled nodes may be the mentor.
+// mentor mistakes the polls for client traffic, and throttles the catch-up of a follower that is
+// far behind. Any of the polled nodes may be the mentor.
 const settlePause = 90 * time.Millisecond
 
 func (d *replicatedDatabase) Settle() error {

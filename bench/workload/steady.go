@@ -19,12 +19,14 @@ const (
 type steadyClients struct {
 	conns      []Conn
 	orderCount uint64
-	steps      atomic.Uint64
+	// number of requests so far, over all connections
+	steps atomic.Uint64
 
 	onlyPuts bool
 }
 
-// generateLoad sends requests for the given duration, and adds their latencies to times.
+// generateLoad sends requests for the given duration, and adds their latencies to times. A put is
+// sent as a Conn.Batch of one order, because Conn.Put is only for new orders.
 func (c *steadyClients) generateLoad(duration time.Duration, times *latencies) error {
 	measured, err := runOpenLoop(duration, steadyRequestRate, len(c.conns), func(g int) func() error {
 		return func() error {

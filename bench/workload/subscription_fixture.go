@@ -78,6 +78,8 @@ func (s *subscriptionFixture) subscribe(whereClause string) (string, error) {
 	})
 }
 
+// Read creates a subscription, and consumes it until no orders are left. It therefore does not need
+// the number of orders.
 func (s *subscriptionFixture) Read(_ uint64, decode bool, each func(no string)) error {
 	name, err := s.subscribe("")
 	if err != nil {
@@ -158,7 +160,8 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 	return nil
 }
 
-// finish stops the workers. If err is nil, it first waits until they have received want orders, and
+// finish stops the workers. err is the caller's error so far; if it is not nil, finish stops them
+// at once and returns it. Otherwise finish first waits until they have received want orders, and
 // returns an error if they received more.
 func (w *workers) finish(err error, received *atomic.Uint64, want uint64) error {
 	if err == nil {

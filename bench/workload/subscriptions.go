@@ -89,7 +89,9 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 }
 
 // measureLatency measures the delivery latency while one client puts orders at a fixed rate and one
-// worker waits for them.
+// worker waits for them. For each order, it records when the put was sent, when it was
+// acknowledged, and when the worker handled the order. These slices are indexed by order number,
+// which starts at 1. The orders of the warm-up do not count.
 func (s *subscriptionFixture) measureLatency() error {
 	warmUpCount := uint64(s.config.warmUp().Seconds() * latencyPutRate)
 	count := warmUpCount + uint64(max(1, 2*s.config.duration().Seconds()*latencyPutRate))
@@ -128,6 +130,8 @@ func (s *subscriptionFixture) measureLatency() error {
 	return nil
 }
 
+// addDelays records the median and the 99th percentile of the delays from from[i] to until[i]. A
+// negative delay counts as 0.
 func (s *subscriptionFixture) addDelays(medianName, p99Name string, from, until []time.Time) {
 	delays := latencies{byGoroutine: make([][]time.Duration, 1)}
 	for i := range from {

@@ -56,6 +56,8 @@ func newTexts() *Texts {
 // Text returns text i, which consists of lowercase words separated by spaces.
 func (t *Texts) Text(i uint64) string { return strings.Join(t.pickWords(i, textWords), " ") }
 
+// pickWords returns the first count words of text i. They are drawn from the vocabulary by rank,
+// with a probability proportional to (4+rank) to the power of -1.1.
 func (t *Texts) pickWords(i uint64, count int) []string {
 	rng := rand.NewZipf(rand.New(rand.NewPCG(seed, i)), 1.1, 4, vocabularySize-1)
 	words := make([]string, count)
@@ -153,7 +155,7 @@ type httpTexts struct {
 }
 
 func (d *httpTexts) Store(count uint64) error {
-	c, err := d.Connect() // a bulk insert closes its connection, so it gets a new one
+	c, err := d.Connect() // not d.conn, because the server may close the connection after a bulk insert
 	if err != nil {
 		return err
 	}
@@ -161,6 +163,7 @@ func (d *httpTexts) Store(count uint64) error {
 	return c.Load(0, count)
 }
 
+// Index defines the full-text index, and waits for it by running a query whose results are ignored.
 func (d *httpTexts) Index() error {
 	db := d.conn.db
 	const definition = `{"Indexes":[{"Name":"Texts","Maps":["from t in docs.Texts select new { t.Text }"],"Fields":{"Text":{"Indexing":"Search"}}}]}`

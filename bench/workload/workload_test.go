@@ -82,8 +82,9 @@ func TestAppendKey_IsUnique(t *testing.T) {
 	}
 }
 
-// pipelinedEngine is a memoryEngine with pipelined commits. It takes a few rows at a time, so that
-// puts can arrive while a commit waits.
+// pipelinedEngine is a memoryEngine with pipelined commits. A commit takes pending puts, three at a
+// time, until none are left and the previous commit is durable. It thus also takes puts that arrive
+// while it waits for the previous commit.
 type pipelinedEngine struct {
 	*memoryEngine
 	prevDurable *atomic.Bool // whether the previous commit is durable

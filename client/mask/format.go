@@ -15,7 +15,7 @@ const (
 
 	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512
-	// maskedBytesMax is the size of the longest masked ID. Longer input is rejected without being
-	// decoded.
+	// maskedBytesMax is the size of the longest masked ID before Base58 encoding. Text that would
+	// decode to more bytes is rejected without being decoded.
 	maskedBytesMax = idOffset + (idBytesMax/padBlockBytes+1)*padBlockBytes
 )

@@ -182,6 +182,8 @@ func TestRing_MasksWithNewestKeyAndUnmasksWithAny(t *testing.T) {
 	}
 }
 
+// A ring has 1 to 64 keys with different versions, whose secrets have the full length and are not
+// all zeros. An ID has 1 to 512 bytes.
 func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	short := mask.Key{Version: 1, Secret: make([]byte, 32)}
 	zeros := mask.Key{Version: 1, Secret: make([]byte, mask.SecretBytes)}

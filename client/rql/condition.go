@@ -10,7 +10,7 @@ import (
 // query runs.
 type Condition struct {
 	predicate fragment
-	operator  string // "and" or "or" to combine terms; empty if predicate is set
+	operator  string // "and" or "or" to combine the operands; empty if predicate is set
 	terms     []Condition
 }
 
@@ -22,7 +22,8 @@ func And(conditions ...Condition) Condition { return combine("and", "true", cond
 // holds.
 func Or(conditions ...Condition) Condition { return combine("or", "false", conditions) }
 
-// combine joins terms with operator. If there are no terms, it returns the RQL literal ifEmpty.
+// combine joins the operands with operator. If there are no operands, it returns the RQL literal
+// ifEmpty.
 func combine(operator, ifEmpty string, terms []Condition) Condition {
 	switch len(terms) {
 	case 0:

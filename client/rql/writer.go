@@ -40,8 +40,8 @@ func (w *writer) fail(what, want string) {
 	}
 }
 
-// writeList writes clause followed by the comma-separated items. It writes nothing if there are no
-// items.
+// writeList writes prefix, such as " order by ", followed by the comma-separated items. It writes
+// nothing if there are no items.
 func writeList[T any](w *writer, clause string, items []T, toFragment func(T) fragment) {
 	for _, item := range items {
 		w.text.WriteString(clause)

@@ -47,7 +47,8 @@ func storageOptions(dir string) storage.Options {
 	}
 }
 
-// engineKind selects the kind of storage environment to measure.
+// engineKind selects the kind of storage environment to measure. An unmapped environment reads
+// pages into its own memory instead of memory-mapping the data file.
 type engineKind struct{ encrypted, unmapped bool }
 
 // subject returns the name of the engine in the results.
@@ -76,6 +77,8 @@ func (k engineKind) open(dir string) (workload.Engine, error) {
 	return openEngine(opts)
 }
 
+// openEngine opens an environment with one table. The Kind in the table's schema only distinguishes
+// the rows of different tables, so its value is arbitrary here.
 func openEngine(opts storage.Options) (*engine, error) {
 	env, err := storage.Open(opts)
 	if err != nil {
@@ -97,10 +100,13 @@ func (e *engine) Commit(rows []workload.Row) error {
 // CommitPipelined writes queued puts in one transaction, starts its commit, and returns a function
 // that waits for the commit.
 //
-// It keeps taking rows while the previous commit is being written, since this commit could not be
-// written yet anyway. Once the previous commit is done, it stops when the queue is empty, or when
-// it has taken at least rowsMin rows and at least as many as remain in the queue, that is, half of
-// all waiting puts. Package database uses the same policy.
+// It takes up to takeCount rows from the queue at a time. It keeps taking rows while the previous
+// commit is being written, since this commit could not be written yet anyway. If the queue runs
+// empty during that time, it encodes part of this commit in advance (tx.Prepare) and waits.
+//
+// Once the previous commit is done, it stops when the queue is empty, or when it has taken at least
+// rowsMin rows and at least as many as remain in the queue, that is, half of all waiting puts.
+// Package database uses the same policy.
 func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
 	const takeCount, rowsMin = 16, 32
 	tx, err := e.env.Write()

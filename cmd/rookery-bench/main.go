@@ -13,8 +13,8 @@
 //	rookery-bench growth [same flags] [-from 100000] [-to 10000000]
 //	rookery-bench regress [same flags] -bin path/to/rookery -base path/to/another [-time 5m]
 //
-// The subcommand growth repeats the same requests on a growing database, and reports how much of
-// each rate remains at the end.
+// The subcommand growth repeats the same requests on a growing database. For each kind of request,
+// it reports what share of the throughput at the first size remains at the last size.
 //
 // The workloads are defined in package bench/workload. The command bench/peers runs them on other
 // engines and servers, and "make bench-peers" measures Rookery and those peers in turn. Results go

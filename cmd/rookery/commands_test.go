@@ -37,8 +37,9 @@ func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 }
 
 // A command that changes one part of a configuration keeps the rest. Revisions are numbered from
-// the newest, so revision 1 of a deleted document is the deletion. The long patch first runs out of
-// steps, because the raised limit takes effect only when the database is reloaded.
+// the newest, so revision 1 of a deleted document is the deletion. The patch script with the long
+// loop at first exceeds the limit on its execution steps (Patching.MaxStepsForScript), because the
+// raised limit takes effect only when the database is reloaded.
 func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	t.Parallel()
 	expect := program.ExpectAt(t, clitest.StartSample(t))
@@ -128,8 +129,9 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 	expectError("from h in docs.Herons select h.", "line 1", "put", "-", "--name", "X")
 	expectOutput(heavy, "", "index Herons/ByWeight saved", "put", "-", "--name", "Herons/ByWeight")
 	if _, _, err := program.Run(t, "", "query", address, "from index 'Herons/ByWeight'", "--wait", "15s"); err != nil && !strings.Contains(err.Error(), "in the Error state") {
-		// A third of the documents fail to index, so the index may already be in the Error state,
-		// which is also acceptable.
+		// The query only serves to wait for indexing, so an error does not fail the test. A third
+		// of the documents fail to index, so an error that the index is in the Error state is not
+		// even logged.
 		t.Log(err)
 	}
 	expectOutput("", "Herons/ByWeight,JavaScriptMap,", "", "list", "-o", "csv")

@@ -180,8 +180,8 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 		fixture.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
 	}
 
-	// Search the response of every GET route that needs no further parameters. These routes include
-	// settings, logs, exports and debug packages.
+	// Call every GET route, and search its response or, if the route needs further parameters, its
+	// error. These routes include settings, logs, exports and debug packages.
 	var routeList struct {
 		Routes []struct{ Method, Path string }
 	}

@@ -62,16 +62,16 @@ func serve(cmd *cobra.Command, args []string) error {
 	for _, w := range warnings {
 		log.Warn("setting", "warning", w.String())
 	}
-	// A program that reads the address may request a stop immediately, so start listening for stop
-	// requests before the address is printed.
+	// A program that started the server may request a stop as soon as it has read the server's URL
+	// from standard output, so start listening for stop requests before the URL is printed.
 	stopper := launch.NewStopper(cfg, cmd.InOrStdin())
 	defer stopper.Close()
 	n, err := launch.Start(launch.Options{Config: cfg, Logs: logs, Version: buildVersion(), RequestStop: stopper.RequestStop})
 	if err != nil {
 		return err
 	}
-	// Print the whole line with one write, because test drivers parse whatever output has arrived
-	// so far.
+	// Print the whole line with one write. The test drivers of the RavenDB clients, which start
+	// this binary, look for the URL in whatever output has arrived so far.
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.URL+"\n")
 	notifyReady(log)
 	if err := printJoinCommand(cmd.Context(), cmd.OutOrStdout(), n); err != nil {

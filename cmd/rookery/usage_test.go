@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// Every command is run with each of these mistakes that its usage line allows: an unknown flag,
-// missing arguments, too many arguments (or an unknown subcommand), and a URL that is not HTTP.
+// Every command is run with four kinds of mistakes: an unknown flag, missing arguments, too many
+// arguments (or an unknown subcommand), and a URL that is not HTTP. A kind is skipped if the
+// command's usage line (Use) shows that it cannot occur: optional arguments are in brackets, and an
+// ellipsis allows any number of arguments.
 func TestUsage_ErrorsExitWithCode2(t *testing.T) {
 	root := newRootCommand()
 	root.SetOut(io.Discard)
@@ -65,8 +67,8 @@ func TestUsage_SuggestsCorrections(t *testing.T) {
 }
 
 // The URL leads to a server that is not Rookery, and that responds with a web page, a gateway error
-// or unknown JSON. The error message must not include that body. A real server behind a path prefix
-// must still be recognized.
+// or unknown JSON. The error message must not include that body. Under the path prefix /proxy, the
+// same server responds as Rookery would, and the command must succeed.
 func TestFailure_NeverPrintsRawResponseBody(t *testing.T) {
 	t.Parallel()
 	foreignServer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -26,7 +26,8 @@ import (
 var errKilled = errors.New("killed")
 
 // killingTransport simulates a worker that is killed during one of its saves, either before the
-// server receives the save or before the worker receives the response.
+// server receives the save or before the worker receives the response. A save is the request to
+// /bulk_docs that SaveChanges sends.
 type killingTransport struct {
 	next      http.RoundTripper
 	savesLeft int // saves until the kill
@@ -190,8 +191,9 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 	})
 }
 
-// A worker is paused while it holds a payment, loses the payment to another worker, and then
-// resumes.
+// The first worker receives a payment and disconnects without booking it, but the test keeps its
+// batch. A second worker books the payment. The test then books the kept batch too, as a worker
+// would that resumes after a long pause.
 func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()

@@ -130,12 +130,16 @@ func importNames(f sourceFile) map[string]string {
 	return names
 }
 
+// This test covers all of deterministicPackages, not only internal/storage.
 func TestStorage_UsesInjectedFilesClockAndRandomness(t *testing.T) {
 	for _, v := range determinismViolations(parseTree(t, root)) {
 		t.Error(v)
 	}
 }
 
+// This test runs determinismViolations on small source trees, to prove that it detects violations.
+// The arguments of wantViolations are the name and the text of the tree's only file, and the
+// expected messages.
 func TestStorage_DetectsDeterminismViolations(t *testing.T) {
 	wantViolations := func(name, source string, want ...string) {
 		t.Helper()

@@ -19,7 +19,8 @@ func TestTasks_DialThroughEgressPolicy(t *testing.T) {
 		if !strings.HasPrefix(name, "internal/tasks/") || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
-		text, _ := os.ReadFile(path.Join(root, name)) // the file may be deleted, but still in the git index
+		// Ignore the error: git also lists files that have been deleted from the working tree.
+		text, _ := os.ReadFile(path.Join(root, name))
 		if found := directDial.Find(text); found != nil {
 			t.Errorf("%s uses %s: connect with Dial or Transport of egress.Policy", name, found)
 		}

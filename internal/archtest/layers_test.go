@@ -165,8 +165,9 @@ func (r importRules) allows(importer, imported string, fromTestFile bool) bool {
 
 // allowedInTests reports whether a test file of importer may import the package imported even
 // though layers.txt does not list it. Tests may import test helper packages (see isTestPackage),
-// internal/base/vfs with its simulated file systems, and the root package (a whole node). They may
-// also import the subpackages of their own package, so that one suite can run against all of them.
+// internal/base/vfs with its simulated file systems, and the root package, which embeds a whole
+// server. They may also import the subpackages of their own package, so that one suite can run
+// against all of them.
 func allowedInTests(importer, imported string) bool {
 	return isTestPackage(imported) || imported == "." || isInPackageTree(imported, []string{"internal/base/vfs", importer})
 }
@@ -287,7 +288,7 @@ func TestLayers_DetectsViolations(t *testing.T) {
 	}
 	const importServerAPI = `import _ "` + module + `/internal/server/api"`
 
-	// A package in a low layer imports from a higher one.
+	// A package has an import that its line in layers.txt does not list.
 	wantViolations("internal/server/api:\ninternal/storage:", map[string]string{
 		"internal/server/api/a.go": "package api",
 		"internal/storage/s.go":    "package storage\n" + importServerAPI,

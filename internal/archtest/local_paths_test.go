@@ -21,8 +21,8 @@ var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`file:///` + `\w`,
 }, "|"))
 
-// machineSpecificHints has a substring of every match of machineSpecific. Searching for these first
-// is many times faster than running the expression on every line.
+// Every match of machineSpecific contains one of the machineSpecificHints. Searching for these
+// first is many times faster than running the expression on every line.
 var machineSpecificHints = []string{"/home", "/root", "/work", "/tmp", "://"}
 
 // machineSpecificLines returns the lines of text that match machineSpecific.
@@ -55,6 +55,8 @@ func TestFiles_HaveNoMachineSpecificPaths(t *testing.T) {
 	}
 }
 
+// The inputs are concatenated from pieces, so that TestFiles_HaveNoMachineSpecificPaths does not
+// report this file.
 func TestFiles_DetectsMachineSpecificPaths(t *testing.T) {
 	wantFindings := func(text string, want int) {
 		t.Helper()

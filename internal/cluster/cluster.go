@@ -89,6 +89,8 @@ func (o *Options) setDefaults() {
 // Cluster is this node's part of the cluster: its Raft log, and the State that results from
 // applying the log. Its methods are safe for concurrent use.
 type Cluster struct {
+	// holds records the databases whose cluster-wide transactions must stay in the value store; see
+	// HoldTransactions.
 	holds transactionHolds
 
 	options         Options
@@ -146,9 +148,11 @@ type Result struct {
 	// Index is the index of the command's log entry. For a retried request, it is the index of the
 	// first attempt.
 	Index uint64
-	// Outcomes has one element for each database that the command named, in the same order.
+	// Outcomes has one element for each database, or other item such as a node, that the command
+	// named, in the same order.
 	Outcomes []state.Outcome
-	// Outcome is set for a values.Command.
+	// Outcome is the result of a values.Command, which has no Outcomes. It is zero for other
+	// commands.
 	values.Outcome
 	// Err is the reason why the command was rejected, or nil if it took effect.
 	Err error
@@ -156,7 +160,7 @@ type Result struct {
 
 // pendingProposal is a proposal in flight, with the channel on which its proposer waits.
 type pendingProposal struct {
-	// random number that matches the applied log entry to this proposal; see newTicket
+	// random number that matches the applied log entry to this proposal; see Proposal.Ticket
 	ticket  uint64
 	term    uint64 // term in which the log accepted it
 	data    []byte
@@ -244,7 +248,7 @@ func (c *Cluster) shutDown() error {
 // Tag returns the tag of this node.
 func (c *Cluster) Tag() string { return c.identity.Load().Tag }
 
-// NodeID returns a GUID that identifies this node independently of its tag.
+// NodeID returns this node's instance ID, a GUID that identifies the node independently of its tag.
 func (c *Cluster) NodeID() string { return c.identity.Load().Instance }
 
 // RaftID returns this node's Raft ID. The node gets a new one each time it joins a cluster.
@@ -387,8 +391,9 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 	}
 }
 
-// isNotAppended reports whether err means that this attempt did not reach the log. That says
-// nothing about earlier attempts.
+// isNotAppended reports whether err is, or wraps, an error with which this node fails to append to
+// the log: its disk is full, or its Raft loop is closed or has failed. Such an error says nothing
+// about earlier attempts.
 func isNotAppended(err error) bool {
 	_, full := errors.AsType[*storage.DiskFullError](err)
 	_, closed := errors.AsType[*ClosedError](err)
@@ -396,7 +401,7 @@ func isNotAppended(err error) bool {
 	return full || closed || failed
 }
 
-// notQueuedError reports a proposal that the log never accepted, because the proposer stopped
+// withdrawnError reports a proposal that the log never accepted, because the proposer stopped
 // waiting first, usually when its ctx ended. The proposal has had no effect.
 type notQueuedError struct{ error }
 
@@ -442,8 +447,9 @@ func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (
 	return c.awaitResult(ctx, p, pp)
 }
 
-// freesSpace reports whether cmd leads to free disk space. Such a command may use the space that is
-// reserved for a full disk.
+// freesSpace reports whether cmd is a step in deleting a database, and so eventually frees disk
+// space. When the disk is full, such a command may use the space that is reserved in the log's data
+// file (see reservedBytesMax).
 func freesSpace(cmd state.Command) bool {
 	switch cmd.(type) {
 	case state.DeleteDatabases, state.ConfirmDeletion, state.AbandonRestore:
@@ -585,9 +591,9 @@ func (c *Cluster) withRandomIDs(cmd state.CreateDatabase) state.CreateDatabase {
 	return cmd
 }
 
-// newTicket returns a nonzero random number that no other proposal in the log is likely to have,
-// including proposals from before a restart. The package also uses it wherever else it needs such a
-// number, as for a new Raft ID or an incarnation.
+// randomNonzero returns a nonzero random number, for use as a proposal's ticket, a Raft ID, a
+// session ID or the number of an incarnation. It is unlikely to equal any earlier result, including
+// results from before a restart.
 func (c *Cluster) newTicket() uint64 {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()

@@ -17,9 +17,7 @@
 // databases with the State; this package opens none.
 //
 // A single server is a cluster of one. The only voter elects itself in Open, so a command takes one
-// durable write. The identity of a node is stored next to its log (identity.go). It includes the
-// node's tag, the short name such as A that appears in change vectors and topologies, and its Raft
-// ID, the number by which the Raft library knows it.
+// durable write.
 //
 // A recovery (recovery.go) turns one surviving node into a cluster of one after the majority was
 // lost for good. The other nodes are left out of it, and are refused until they rejoin.
@@ -30,6 +28,25 @@
 // Open loads the latest snapshot of the State and replays the log after it. Because state.Apply
 // uses neither the clock nor randomness, this reproduces the State from before the restart. Every
 // Options.SnapshotEvery entries, a new snapshot replaces the start of the log.
+//
+// # Terms
+//
+//   - The log is the Raft log, and an index is a position in it, never an index for queries. The
+//     index of a State is the index of the last entry that was applied to it. A command, a
+//     cluster-wide transaction and a compare-exchange value have the index of the entry that wrote
+//     them.
+//   - The identity of a node is stored next to its log (identity.go). It includes the node's tag,
+//     the short name such as A that appears in change vectors and topologies; its Raft ID, the
+//     number by which the Raft library knows it; and its instance ID, a GUID for its data
+//     directory.
+//   - The identities of a database are unrelated to the identity of a node. They are counters in
+//     the value store, such as "users|", from which document IDs are generated.
+//   - A member is any node of the cluster, whether it is a voter or a learner, which does not vote.
+//     The role state.Member is narrower, and means a voter.
+//   - The leader adopts a node that it has added by instructing that node to join (Cluster.adopt).
+//   - A build is the release of Rookery that a node runs. The cluster version is a number in the
+//     State that determines which commands may appear in the log (upgrade.go).
+//   - To seal a command for an encrypted database is to encrypt the names and values in it.
 //
 // # Concurrency
 //

@@ -125,9 +125,11 @@ func (c *Cluster) onLeadershipChange(status raft.Status) {
 	c.resetStallTimerLocked()
 }
 
-// onTick is called by the Raft loop on each tick. It resets the stall timer, and reports whether
-// the disk is stalled. If this node is still the leader stallRecoveryTicks after a stall, onTick
-// publishes its leadership again.
+// onTick is called by the Raft loop on each tick. It resets the stall timer, because the tick shows
+// that the loop is running. If the loop had stalled, and this node is still the leader
+// stallRecoveryTicks later, onTick publishes its leadership again.
+//
+// The result concerns the disk and not the loop: onTick returns what Options.DiskStalled reports.
 func (c *Cluster) onTick() (diskStalled bool) {
 	t := &c.elections
 	t.mu.Lock()

@@ -18,11 +18,12 @@ import (
 // (ADR 0110), because they would reach no other node, and would be lost when the operator repairs
 // the node: the repair takes the files of its databases out of use.
 //
-// One member's refusal is enough if the member has proof: the node's data directory is a copy (see
-// incarnations.go), the node was removed, it was left out of a recovery (see recovery.go), or it
-// runs too old a build. Any other refusal, such as a rejected certificate, may be the refusing
-// member's own fault. Such refusals exclude the node only when they come from a majority of the
-// voters, so two nodes can never exclude each other.
+// A refusal is conclusive if its cause can only be on the side of the refused node: that node's
+// data directory is a copy (see incarnations.go), the node was removed, it was left out of a
+// recovery (see recovery.go), or it runs too old a build. One member's conclusive refusal is enough
+// to exclude the node. Any other refusal, such as for a rejected certificate, is inconclusive,
+// because it may be the refusing member's own fault. Inconclusive refusals exclude the node only
+// when they come from a majority of the voters, so two nodes can never exclude each other.
 
 // ExcludedError reports that the cluster refuses this node, which therefore accepts no writes.
 type ExcludedError struct {
@@ -55,11 +56,11 @@ func (c *Cluster) Excluded() error {
 	return nil
 }
 
-// decisiveRefusal returns the refusal that excludes this node, whose Raft ID is ownRaftID, if there
-// is one. Refusals that were recorded under another Raft ID, or before the latest recovery, no
-// longer count. A notice of removal counts from any node, other refusals with proof count from any
-// node that is still in the cluster, and refusals without proof (RefusedOther) count only from a
-// majority of the voters, which have the role state.Member.
+// excludingRefusal returns the refusal that excludes this node, whose Raft ID is ownRaftID, if
+// there is one. Refusals that were recorded under another Raft ID, or before the latest recovery,
+// no longer count. A notice of removal counts from any node, and other conclusive refusals count
+// from any node that is still in the cluster. Inconclusive refusals (raftstore.RefusedOther) count
+// only from a majority of the voters, which have the role state.Member.
 func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID uint64) (raftstore.Refusal, bool) {
 	if refusals.RaftID != ownRaftID || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
@@ -88,13 +89,13 @@ type refusalTracker struct {
 	changed chan struct{}                      // wakes saveRefusals when current has changed; capacity 1
 
 	mu            sync.Mutex           // guards refusingSince, and serializes changes of current
-	refusingSince map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
+	refusingSince map[uint64]time.Time // when each member's inconclusive refusals began, by Raft ID
 }
 
 // load starts with the refusals that were stored before the last shutdown.
 func (t *refusalTracker) load(stored raftstore.Refusals) {
-	// The node now runs a different build, so refusals that called its build outdated no longer
-	// apply.
+	// If the newest cluster version that this node knows has changed, the node now runs a different
+	// build, so refusals that called its build outdated no longer apply.
 	if stored.NewestVersion != state.NewestVersion {
 		stored.Peers = slices.DeleteFunc(stored.Peers, func(r raftstore.Refusal) bool {
 			return r.Cause == raftstore.RefusedOutdated
@@ -110,9 +111,9 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 // self is the Raft ID that this node used in the handshake. recordHandshake is the callback for
 // transport.Options.OnHandshakeResponse.
 //
-// It keeps at most one refusal for each peer. A refusal with proof is recorded immediately, and
-// replaces one with a different cause, other than a removal. A refusal without proof is recorded
-// only after it has lasted for refusalGrace, and never replaces an existing one.
+// It keeps at most one refusal for each peer. A conclusive refusal is recorded immediately, and
+// replaces a refusal with a different cause, other than a removal. An inconclusive refusal is
+// recorded only after it has lasted for refusalGrace, and never replaces an existing refusal.
 func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedError) {
 	t := &c.refusals
 	t.mu.Lock()
@@ -183,7 +184,8 @@ func refusalCause(refused *transport.RefusedError) raftstore.RefusalCause {
 
 // recordRemoval excludes this node if the leader notifies it of its removal after its Raft loop has
 // failed. Such a node cannot leave the cluster until it restarts. The notice is recorded as a
-// refusal by the peer 0, since a removal counts no matter which node reports it.
+// refusal under the Raft ID 0, which no node has, since a removal counts no matter which node
+// reports it.
 func (c *Cluster) recordRemoval(req joinRequest) {
 	if !req.Removed || c.Failed() == nil {
 		return
@@ -204,8 +206,8 @@ func removedRefusal(tag string) *transport.RefusedError {
 
 // saveRefusals stores the refusals whenever they change, so that an excluded node is still excluded
 // after a restart, and logs when the exclusion begins and ends. While the node is excluded, it also
-// watches the State, because a change there can end the exclusion (see decisiveRefusal). saved
-// holds the refusals that are already stored. saveRefusals returns when ctx ends.
+// watches the State, because a change there can end the exclusion (see excludingRefusal). The
+// parameter saved holds the refusals that are already stored. saveRefusals returns when ctx ends.
 func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	wasExcluded := false
 	for {

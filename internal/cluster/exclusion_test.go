@@ -116,9 +116,10 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 	})
 }
 
-// Refusals without proof, such as for an expired certificate, exclude a node only once they have
-// lasted for refusalGrace (5 s) and come from a majority. The exclusion survives a restart. A
-// single refusal with proof, such as for an outdated build, excludes the node at once.
+// An inconclusive refusal, such as for an expired certificate, may be transient or the refusing
+// peer's own fault. Such refusals exclude a node only once they have lasted for refusalGrace (5 s)
+// and come from a majority. The exclusion survives a restart. A single conclusive refusal, such as
+// for an outdated build, excludes the node at once.
 //
 // Node A is partitioned from the others, so the test supplies all handshake responses that it gets.
 func TestExcluded_DependsOnRefusalReason(t *testing.T) {

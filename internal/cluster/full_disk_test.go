@@ -78,7 +78,8 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 		}
 	}
 	check("on the full disk", 0)
-	// a deletion must succeed, because it frees space
+	// A deletion must succeed, because it frees space. The number of databases stays the same,
+	// because a database counts until its deletion is confirmed.
 	propose(t, c, state.DeleteDatabases{Names: []string{"db1"}, HardDelete: true})
 	check("after a deletion", 0)
 	disk.SetSizeBytesMax(0)
@@ -131,8 +132,8 @@ func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := tc.waitForLeader(tc.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
-		// Free the space soon, so that a wrong retry shows: the followers commit the first attempt,
-		// and a second one would fail because the database exists.
+		// Free the space soon, so that the test notices if Propose wrongly retries the command. The
+		// followers commit the first attempt, so a retry would fail because the database exists.
 		freeSpace := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
 		defer freeSpace.Stop()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}

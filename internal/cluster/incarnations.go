@@ -84,9 +84,10 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 		return nil
 	case ok && !descendsFrom(from, last):
 		// From cluster version state.DurabilityVersion on, the replicas on a copy write under new
-		// IDs in change vectors (a new replica epoch, ADR 0106), so the copy may still send those
-		// writes to the other nodes. That is not allowed while the original is connected, because
-		// the two would share one replication position.
+		// IDs in change vectors (a new replica epoch, ADR 0106). The copy may therefore still send
+		// those writes to the other nodes, which MayHandOver allows; the field has nothing to do
+		// with leadership. The copy must not send them while the original node is connected,
+		// because the two would share one replication position.
 		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused

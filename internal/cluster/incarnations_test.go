@@ -180,7 +180,8 @@ func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 }
 
 // The connections of a crashed process are closed as soon as its node is back, without waiting for
-// the idle timeout.
+// the idle timeout. The test connects to "members" (membersService) only because every node offers
+// that service.
 func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		first, last := tc.nodes[0], tc.nodes[2]

@@ -33,21 +33,24 @@ const (
 	// majorityTimeout is how long a request waits on a node that is partitioned from the majority.
 	// It is long enough to reconnect when the other nodes have just come back.
 	majorityTimeout = 3 * time.Second
-	// refusalGrace is how long a member must keep refusing this node without proof before the
-	// refusal counts toward exclusion (see exclusion.go). The delay is needed because a node that
-	// restarts after a power cut is refused until its old connections have timed out.
+	// refusalGrace is how long an inconclusive refusal, which may be the refusing member's own
+	// fault, must last before it counts toward excluding this node (see exclusion.go). The delay is
+	// needed because a node that restarts after a power cut is refused until its old connections
+	// have timed out.
 	refusalGrace = 5 * time.Second
 	// heartbeatPollInterval is the interval at which the leader checks which nodes have responded,
 	// before a membership change.
 	heartbeatPollInterval = 10 * time.Millisecond
-	// pingTimeout is how long Ping waits for a node.
+	// pingTimeout is how long Ping waits for a node to respond. The checks before a promotion and
+	// before an upgrade wait as long, and a quorumCheck waits at least as long.
 	pingTimeout = 2 * time.Second
-	// loopCallTimeout is how long a status request waits for the Raft loop, which is blocked while
-	// the disk is stalled.
+	// loopCallTimeout is how long Cluster.Peers waits for the Raft loop, which is blocked while the
+	// disk is stalled.
 	loopCallTimeout = time.Second
-	// stallRecoveryTicks is how many ticks a leader must run after a stall before it reports itself
-	// as the leader again. It is just over two election timeouts of 10 ticks. Within that time, a
-	// leader that was replaced has seen a newer term or has failed its quorum check.
+	// stallRecoveryTicks is how many ticks a leader's Raft loop must run after a stall before the
+	// node reports itself as the leader again. It is just over two election timeouts of 10 ticks.
+	// Within that time, a leader that was replaced has seen a newer term, or has stepped down
+	// because no majority responds to it (the Raft library's CheckQuorum).
 	stallRecoveryTicks = 21
 	// leaderChangesMax is how many leader changes are kept for callers of LeaderChanges.
 	leaderChangesMax = 64

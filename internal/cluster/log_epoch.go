@@ -148,7 +148,7 @@ func (c *Cluster) runOnLoop(ctx context.Context, f func()) error {
 	}
 }
 
-// awaitLeaderChange waits until a retry is worthwhile: the leadership has changed, or
+// waitBeforeRetry waits until a retry is worthwhile: the leadership has changed, or
 // reconcileInterval has passed. It returns an error if ctx has ended or the Raft loop has exited.
 func (c *Cluster) awaitLeaderChange(ctx context.Context) error {
 	timer := time.NewTimer(reconcileInterval)

@@ -50,7 +50,9 @@ func (c *Cluster) checkRebuilt(newNode NewNode, peer transport.Identity) error {
 			return nil // the node was already added, but has not learned that yet
 		}
 		if node.URL == url && node.Tag == c.Tag() {
-			return nil // the nodes share one URL, as behind a load balancer
+			// This node has that URL too, so the nodes must share one URL, as they do behind a load
+			// balancer.
+			return nil
 		}
 		if node.URL == url {
 			memberTag = node.Tag

@@ -48,9 +48,12 @@ type memberReconciler struct {
 	removalNotices map[uint64]int
 }
 
-// probeLinks sends an empty message to each other node once per contactInterval, so that every node
-// knows which links work, including idle ones. It also closes stale connections, and stops this
-// node if it runs on a copy of another node's data directory.
+// checkConnections does the following, at most once per contactInterval:
+//   - It stops this node's Raft loop if a peer has refused the node as a copy of a data directory.
+//   - It closes stale connections: their credentials are no longer accepted, or this node opened
+//     them under a previous Raft ID.
+//   - It sends an empty message to each other node, so that every node knows which connections
+//     work, including idle ones.
 func (r *memberReconciler) probeLinks(ctx context.Context) {
 	if now := r.c.now(); now.Sub(r.lastProbe) >= contactInterval {
 		r.lastProbe = now

@@ -148,7 +148,7 @@ func (c *Cluster) changeMembersAsLeader(ctx context.Context, change MemberChange
 type nodeChange struct {
 	kind  raft.ChangeType
 	tag   string
-	force bool // skip the quorum check
+	force bool // make the change without a quorumCheck
 }
 
 // changeExistingMember changes the role of a member, or removes the member.
@@ -245,8 +245,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		propose := func() {
 			// Another change may have been applied since the wait, so check again. On the Raft
 			// loop, nothing can be applied between the check and the proposal. This prevents two
-			// changes that are each safe alone, but not together, from both passing. A failed check
-			// is reported as a pending change, so that the enclosing loop starts over.
+			// changes that are each safe alone, but not together, from both passing. If the check
+			// fails, the proposal fails with a *raft.ConfChangePendingError, so that the enclosing
+			// for loop starts over.
 			if change.quorum.check() == nil {
 				c.log.ProposeConfChange(proposal, change.kind, change.id)
 			} else if proposal.Claim() {
@@ -394,8 +395,8 @@ func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
 	return c.sendJoinRequest(ctx, n, req)
 }
 
-// sendJoinRequest sends req to the joinService of n. It fails if another instance now listens at
-// the address of n.
+// sendJoinRequest sends req to the joinService of n. It fails if a node with a different instance
+// ID now listens at the address of n.
 func (c *Cluster) sendJoinRequest(ctx context.Context, n state.Node, req joinRequest) error {
 	conn, err := c.endpoint.DialAddress(ctx, n.Address, joinService)
 	if err != nil { // the node may have announced a newer address
@@ -441,7 +442,8 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 		if st.Index > 0 {
 			return true, &JoinError{Reason: "it is in the cluster as node " + identity.Tag}
 		}
-		// This node was added before, and was removed again before it received any of the log.
+		// This node was added before, and was removed again before it received any of the log. It
+		// may therefore join under the new Raft ID.
 	case isMember:
 		return true, nil
 	case sameCluster && order == state.RecoveriesBehind:

@@ -64,7 +64,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			t.Fatal(err)
 		}
 		tc.network.Cut(others[1].address)
-		for range 2 { // once while leader is still the leader, and once after it has stepped down
+		for range 2 { // Try once while the node is still the leader, and once after it has stepped down.
 			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
 			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
@@ -209,7 +209,7 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 }
 
 // A node whose address changes before it has received its new cluster's snapshot is found when it
-// asks to join again.
+// is added again, at its new address.
 func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t

@@ -231,7 +231,8 @@ func TestPropose_RetriesSupersededEntry(t *testing.T) {
 }
 
 // Without a majority nothing is committed. Once the leader has stepped down, Propose fails with a
-// *raft.NoLeaderError, and the command never takes effect.
+// *raft.NoLeaderError, and the command never takes effect. For the 7 ms in the timeout, see
+// testCluster.changeMembers.
 func TestPropose_FailsWithoutMajority(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})

@@ -50,7 +50,7 @@ var fullOngoingTask = state.OngoingTask{
 }
 
 // exampleCommands has examples of many commands, with most fields set to nonzero values.
-// TestProposal_EncodingIsStable refers to one of them by its index.
+// TestProposal_EncodingIsStable refers to one of them by its position in this list.
 var exampleCommands = []state.Command{
 	state.CreateDatabase{
 		Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,

@@ -40,7 +40,9 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 		}
 
 		tc.network.Cut(down.address)
-		sleepVirtual(time.Millisecond) // the last messages of down arrive, and its connections still look healthy
+		// Let the last messages from the partitioned node arrive. Its connections still look
+		// healthy.
+		sleepVirtual(time.Millisecond)
 		majorityLostText := "needs 2 of 2 voting nodes (not responding: " + down.Tag() + ")"
 		for _, n := range []*node{follower, leader} {
 			wantRefused(newRoleChange(n, state.Watcher), majorityLostText)

@@ -32,8 +32,8 @@ type RecoveryPlan struct {
 }
 
 // Recover makes the node whose log is in options.Dir the only node of its cluster, in one
-// transaction. If commit is false, it changes nothing and only returns the plan. The log must not
-// be open elsewhere. Errors: *RecoveryError, and the errors of Open.
+// transaction. If execute is false, the call is a dry run, which changes nothing and only returns
+// the plan. The log must not be open elsewhere. Errors: *RecoveryError, and the errors of Open.
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
@@ -76,7 +76,7 @@ type recoverer struct {
 }
 
 // open opens the log and the value store, and starts r.batch at the State of the latest snapshot.
-// In a dry run, when commit is false, the batch gets no value store and so writes nothing.
+// In a dry run, when execute is false, the batch gets no value store and so writes nothing.
 func (r *recoverer) open(o Options, commit bool) (err error) {
 	if r.logStore, err = raftstore.Open(r.env); err != nil {
 		return err
@@ -115,9 +115,9 @@ func (r *recoverer) replayLog() error {
 	return nil
 }
 
-// forceNewCluster computes the plan. If commit is true, it also replaces the log with a snapshot in
-// which this node is the only voter. The snapshot has a new term, and an index far beyond any that
-// the lost nodes may have used (see state.IndexAfterRecovery).
+// forceNewCluster computes the plan. If execute is true, it also replaces the log with a snapshot
+// in which this node is the only voter. The snapshot has a new term, and an index far beyond any
+// that the lost nodes may have used (see state.IndexAfterRecovery).
 func (r *recoverer) forceNewCluster(commit bool) error {
 	before := r.batch.state
 	hardState, _, _ := r.logStore.InitialState() // never fails
@@ -166,7 +166,8 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 	return r.valueStore.Commit(writer)
 }
 
-// newRecoveryPlan describes what node loses in a recovery from the State before to the State next.
+// newRecoveryPlan describes what the surviving node loses in a recovery that turns oldState into
+// newState.
 func newRecoveryPlan(before, next *state.State, node state.Node) RecoveryPlan {
 	plan := RecoveryPlan{Node: node}
 	for _, n := range before.Nodes {

@@ -18,7 +18,8 @@ import (
 
 // stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
 // and returns that leader. The database "db" is on all nodes, and "elsewhere" is only on a
-// follower. The two uncommitted entries create the database "unsure" and take an identity in "db".
+// follower. The two uncommitted entries create the database "unsure", and increment the identity
+// (the counter for document IDs) "users|" in "db".
 func stopWithUncommittedEntries(tc *testCluster) *node {
 	tc.t.Helper()
 	tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
@@ -144,8 +145,8 @@ func TestRecover_IsAtomic(t *testing.T) {
 	})
 }
 
-// The lost nodes may have committed more entries, and the indexes of those entries may be stored
-// outside the log. The recovered log must not use them again.
+// The lost nodes may have committed more entries, and the Raft indexes of those entries may be
+// stored outside the log. The recovered log must not use these indexes again.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {

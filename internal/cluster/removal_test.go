@@ -32,7 +32,8 @@ func TestRemoval_FailsPendingRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		tc.network.Heal(removed.address)
-		if err := <-barrierErr; err != nil && !isMoved(err) { // the leader's response may already have been in flight
+		// the leader's response may already have been in flight
+		if err := <-barrierErr; err != nil && !isMoved(err) {
 			t.Errorf("Barrier = %v, want nil or a *MovedError", err)
 		}
 		if err := <-proposeErr; !isMoved(err) {
@@ -85,8 +86,9 @@ func TestRemoval_PreventsStaleReads(t *testing.T) {
 		leader := tc.waitForLeader(tc.nodes...)
 		others := tc.nodesExcept(leader)
 		for _, n := range others {
-			// The leader notifies removed nodes every 100 ms. Remove the node between two of those
-			// times, so that the link is cut before the notice is sent.
+			// The leader checks for removed nodes to notify every 100 ms (reconcileInterval).
+			// Remove the node a few seconds from now and 7 ms after a whole second, which is
+			// between two of those checks, so that the link is cut before the notice is sent.
 			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // virtual time
 			if err := tc.changeMembers(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)

@@ -41,13 +41,21 @@ func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	return c
 }
 
-// The names and values in commands for an encrypted database are sealed, that is, encrypted. No
-// command or result leaves plaintext on the disk. With the encryption key, everything is readable,
-// before and after a restart.
+// The names (compare-exchange keys, document IDs and identities) and the values in commands for an
+// encrypted database are sealed, that is, encrypted. No command or result leaves plaintext on the
+// disk. With the encryption key, everything is readable, before and after a restart.
 //
-// All names and values contain marker, which the test searches for on the disk. Names recur in
-// another case, because sealed names must still match case-insensitively. The put of "/Second" is
-// the fifth command after the first transaction, and so has the index first.Index+5.
+// The test expects these errors:
+//   - A conflict is a *values.TransactionConflictError with the document ID or compare-exchange key
+//     in plaintext.
+//   - A listing with the wrong encryption key fails with the kind fault.Corrupt, and says "another
+//     key".
+//   - A proposal without an encryption key fails, and says that the database is encrypted.
+//
+// All names and values contain the constant marker, which the test searches for on the disk. Names
+// recur with different capitalization, because sealed names must still match case-insensitively.
+// The put of "/Second" is the fifth command after the first transaction, and so has the log index
+// first.Index+5.
 func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	const marker = "superman"
 	disk := memfs.New()
@@ -104,7 +112,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong key
+	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong encryption key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
 			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
@@ -120,7 +128,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = mustOpen(t, testOptions(disk)) // no key
+	c = mustOpen(t, testOptions(disk)) // no encryption key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
 		t.Errorf("unexpected result: err = %v", err)
@@ -144,7 +152,8 @@ func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 }
 
 // A command that was sealed for a database has no effect on a database that was recreated under the
-// same name. A plaintext command has no effect on an encrypted database either.
+// same name. A plaintext command has no effect on an encrypted database either. In both cases, the
+// database stays without values.
 func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	old, _ := c.State().Database("db")
@@ -204,8 +213,9 @@ func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 	}
 }
 
-// The longest valid keys and IDs are also accepted when sealed, although sealing makes them longer.
-// A longer key is still rejected.
+// The longest valid compare-exchange keys, document IDs and identities are also accepted when
+// sealed, although sealing makes them longer, and the database then lists all three. A longer
+// compare-exchange key is still rejected, with a *values.CompareExchangeKeyTooLongError.
 func TestSealed_AcceptsLongestNames(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
@@ -224,9 +234,9 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	}
 }
 
-// A sealed value can be opened only as the value of the compare-exchange key that it was sealed
-// for, and a sealed document cannot be opened as a compare-exchange value. An attacker who can
-// write the log's files therefore cannot swap values.
+// A sealed value can be decrypted only as the value of the compare-exchange key that it was sealed
+// for, and a sealed document cannot be decrypted as a compare-exchange value. An attacker with
+// write access to the log's files therefore cannot swap values.
 func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
@@ -278,7 +288,8 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	}
 }
 
-// If the source of randomness fails, the command is not sealed and does not enter the log.
+// If the source of randomness fails, the command is not sealed and does not enter the log. Propose
+// returns the source's error, which is io.EOF here.
 func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	o := withEncryptionKey(t, testOptions(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")

@@ -33,8 +33,8 @@ func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
 	})
 }
 
-// sendSnapshot sends the chunks of valueSnapshot and then message to the node with the Raft ID to,
-// and waits for its response. It closes valueSnapshot.
+// sendSnapshot sends the chunks of valueSnapshot, followed by the Raft message, to the node with
+// the given Raft ID, and waits for that node's response. It closes valueSnapshot.
 func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, valueSnapshot *values.Snapshot, message []byte) error {
 	defer valueSnapshot.Close()
 	conn, err := c.endpoint.Dial(ctx, to, snapshotService)

@@ -8,10 +8,11 @@ type transactionHolds struct {
 	counts map[string]int
 }
 
-// HoldTransactions keeps a database's cluster-wide transactions in the value store: all
-// transactions that this node's replica applies from now until release is called. A backup takes a
-// hold before it takes its snapshot of the documents, and releases it after it has read the stored
-// transactions. Calling release again has no effect.
+// HoldTransactions keeps a database's cluster-wide transactions from being removed from the value
+// store; it does not pause them. The hold covers all transactions that this node's replica applies
+// from now until release is called. A backup takes a hold before it takes its snapshot of the
+// documents, and releases it after it has read the stored transactions. Calling release again has
+// no effect.
 //
 // The value store removes a transaction only when every replica has confirmed that it has applied
 // it (values.ConfirmTransactions), so a hold works by delaying this node's confirmation; see

@@ -15,15 +15,16 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// documentWrite returns a put of a small document. guard is the index that the document's atomic
-// guard must have (see values.GuardPrefix); 0 means that the guard must not exist.
+// documentWrite returns a put of a small document. The parameter guard is the log index at which
+// the document's atomic guard must have been written last (see values.GuardPrefix); 0 means that
+// the atomic guard must not exist.
 func documentWrite(id string, guard uint64) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Guard: guard, Document: json.RawMessage(`{"of":` + fmt.Sprintf("%q", id) + `}`)}
 }
 
-// formatPending formats the pending transactions of a database whose index is greater than after,
-// one per line: the index, and then the ID and JSON of each document. A transaction is pending
-// until all replicas have confirmed it.
+// formatPending formats the pending transactions of a database whose log index is greater than
+// afterIndex, one per line: the index, and then the ID and JSON of each document. A transaction is
+// pending until all replicas have confirmed it.
 func formatPending(t failer, c *cluster.Cluster, name string, after uint64) string {
 	t.Helper()
 	d, _ := c.State().Database(name)
@@ -186,8 +187,9 @@ func TestTransaction_IsPurgedWithItsDatabase(t *testing.T) {
 	}
 }
 
-// A new replica can become a member while the latest documents are still being replicated to it. It
-// needs the stored transactions to serve cluster-wide sessions.
+// A transaction stays in the value store until a promotable replica has confirmed it too. Such a
+// replica can become a member of its group while the latest documents are still being replicated to
+// it. It then needs the stored transactions to serve cluster-wide sessions.
 func TestTransaction_IsKeptForPromotableReplica(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		n := tc.nodes[0]

@@ -15,7 +15,7 @@ import (
 // only when the builds of all nodes know the new version.
 type Upgrade struct {
 	ClusterVersion int
-	NewestVersion  int // the highest version that any node supports
+	NewestVersion  int // the highest version that the build of any node knows, even if its settings do not allow it
 	State          UpgradeState
 	Text           string // a summary for the operator
 	Nodes          []NodeBuild
@@ -109,8 +109,8 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 	return evaluateUpgrade(c.State().ClusterVersion(), upgrade.Nodes), nil
 }
 
-// evaluateUpgrade returns the upgrade state of a cluster that is at version and whose nodes run
-// builds.
+// evaluateUpgrade returns the upgrade state of a cluster, given its cluster version and the build
+// of each of its nodes.
 func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 	upgrade := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), commonVersion: state.NewestVersion}
 	for _, b := range builds {
@@ -140,8 +140,8 @@ func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 	return upgrade
 }
 
-// describeObstacle returns a sentence that explains why the node prevents an upgrade from version,
-// or "" if it does not.
+// describeObstacle returns a sentence that explains why the node prevents an upgrade from the given
+// cluster version, or "" if it does not.
 func (b NodeBuild) describeObstacle(version int) string {
 	switch {
 	case b.NewestVersion == 0:

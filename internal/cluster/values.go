@@ -19,8 +19,8 @@ func (c *Cluster) ViewValues(name string, read func(*values.View) error) error {
 	return c.valueReader.View(d, read)
 }
 
-// ReadValues is a linearizable ViewValues: read sees everything that was committed anywhere before
-// the call. It also returns the errors of Barrier.
+// ReadValues is a linearizable ViewValues: the callback sees everything that was committed anywhere
+// before the call. ReadValues also returns the errors of Barrier.
 func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values.View) error) error {
 	if err := c.Barrier(ctx); err != nil {
 		return err
@@ -34,9 +34,10 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 // yet.
 func (c *Cluster) LastValueChangeIndex(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
 
-// PendingTransactions calls read with the cluster-wide transactions of d whose index is greater
-// than after, in index order. It sees the entries that this node has applied. The sequence stops at
-// the first error.
+// PendingTransactions calls read with the pending cluster-wide transactions of d whose log index is
+// greater than afterIndex, in the order of the log. A transaction is pending until every replica
+// has confirmed that it has applied it. The sequence reflects the entries that this node has
+// applied, and stops at the first error.
 func (c *Cluster) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[values.PendingTransaction, error]) error) error {
 	return c.valueReader.PendingTransactions(d, after, read)
 }

@@ -61,7 +61,8 @@ func (m *valueModel) contents() string {
 }
 
 // apply applies cmd, which must not be a retry, as the log entry with the given index and time. It
-// returns the expected result in the form of resultText.
+// returns the expected result in the form of resultText. A put or delete that fails reports the
+// index of the current value or, if there is none, the index of its own entry.
 func (m *valueModel) apply(cmd state.Command, index uint64, at time.Time) string {
 	switch c := cmd.(type) {
 	case values.PutCompareExchange:
@@ -190,8 +191,8 @@ func TestValues_MatchMaps(t *testing.T) {
 				r := submit(id, cmd)
 				if _, repeated := m.results[id]; repeated && id != "" {
 					// A repeated request ID has no effect, even if it first came with another
-					// command. The model stays as it is, and the invariant check verifies that the
-					// store does too.
+					// command. The model stays as it is. The action with the empty name, which
+					// rapid runs after every other action, verifies that the store does too.
 					return
 				}
 				if got, want := resultText(r), m.apply(cmd, r.Index, clock()); got != want {

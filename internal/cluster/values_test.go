@@ -46,9 +46,10 @@ func put(t testing.TB, c *cluster.Cluster, key string, index uint64, object, met
 	return propose(t, c, newPut(t, key, index, object, metadata)).Exchange
 }
 
-// newPut returns a put of a compare-exchange value in the database "db". index is the index that
-// the current value must have; 0 means that the key must not exist. object and metadata are JSON,
-// and metadata may be empty.
+// newPut returns a command that puts a compare-exchange value in the database "db". index is the
+// Raft index that the current value must have, which is the index of the log entry that wrote that
+// value; 0 means that the key must not exist. object and metadata are JSON, and metadata may be
+// empty.
 func newPut(t testing.TB, key string, index uint64, object, metadata string) values.PutCompareExchange {
 	t.Helper()
 	cmd, err := values.NewPutCompareExchange("db", key, index, json.RawMessage(object), json.RawMessage(metadata))
@@ -90,9 +91,10 @@ func formatValues(t failer, c *cluster.Cluster, name string) string {
 	return b.String()
 }
 
-// A put or delete succeeds only if it has the index of the current value. A failure returns the
-// current index and value or, if the key does not exist, the index of the command and no value.
-// Keys are case-insensitive, and keep the case of their first put.
+// Each value has the Raft index of the put that wrote it, and a put or delete succeeds only if it
+// names that index. A failure returns the current value and its index or, if the key does not
+// exist, no value and the Raft index of the failed command. Keys are case-insensitive, and keep the
+// case of their first put.
 func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
@@ -155,6 +157,8 @@ func TestCompareExchange_ListsInKeyOrder(t *testing.T) {
 	}
 }
 
+// An invalid command is rejected before it is appended to the Raft log. A command for a missing
+// database is the exception: it may be appended, and is then rejected when it is applied.
 func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantErrorKind := func(kind fault.Kind, cmd state.Command) {
@@ -235,6 +239,9 @@ func TestIdentities_AdvanceAndCanBeSeeded(t *testing.T) {
 	}
 }
 
+// A command that is proposed again with the same request ID has no second effect, and returns its
+// first result, even after a restart. The retries come after the compare-exchange value was
+// deleted, so the results of the conflicting put and of the delete no longer include that value.
 func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
@@ -279,7 +286,9 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 }
 
 // ExpireCompareExchange deletes the values that have expired, and keeps the values whose expiration
-// time was postponed or removed.
+// time was postponed or removed. The cluster's clock is fixed at the time in the variable noon. The
+// test searches the output of formatValues for each surviving key together with the space that
+// follows it.
 func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	expiresIn := func(d time.Duration) string {
@@ -325,7 +334,9 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 }
 
 // The values of a deleted database are purged, even if it is recreated at once and the purge takes
-// several steps. One step deletes up to 1,024 rows.
+// several storage transactions. One transaction deletes up to 1,024 rows. The purge runs in the
+// background; the test waits for it by proposing SetDisabled commands, which do not affect the
+// values.
 func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500

@@ -15,8 +15,9 @@ import (
 // wait for, so it raises the version instead. It raises it only as far as needed, to keep a
 // downgrade possible.
 //
-// For a command that starts replication, a single-node cluster also moves to
-// state.DurabilityVersion if its settings allow that. The command does not require that version.
+// For a command that sets up replication with another cluster, a single-node cluster also moves to
+// state.DurabilityVersion if its settings allow that. The command does not require that version,
+// but conflicts are resolved more safely with it (see state.StartsReplication).
 func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
 	if state.StartsReplication(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
@@ -26,9 +27,9 @@ func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error
 	return c.RequireVersion(ctx, cmd.Type(), state.RequiredVersion(cmd))
 }
 
-// RequireVersion ensures that the cluster version is at least required, for a feature that older
-// builds cannot take part in. A single-node cluster raises its version if necessary. If the version
-// remains too low, RequireVersion returns a *state.VersionError that names the feature.
+// RequireVersion ensures that the cluster version is at least requiredVersion, for a feature that
+// older builds cannot take part in. A single-node cluster raises its version if necessary. If the
+// version remains too low, RequireVersion returns a *state.VersionError that names the feature.
 func (c *Cluster) RequireVersion(ctx context.Context, feature string, required int) error {
 	if required <= c.State().ClusterVersion() {
 		return nil
@@ -83,7 +84,7 @@ func (c *Cluster) checkJoiningNodeVersion(peer transport.Identity, address strin
 	return nil
 }
 
-// checkOutdated refuses a member whose build does not support the cluster's version. Such a node
+// checkOutdated refuses a member whose build does not know the cluster's version. Such a node
 // rarely gets as far as connecting, because it cannot read its own log.
 func checkOutdated(peer transport.Identity, version int) *transport.RefusedError {
 	supported := newNodeBuild(peer).NewestVersion

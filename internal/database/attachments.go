@@ -29,8 +29,8 @@ func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 // advance.
 func (c *PutAttachment) SizeBytes() int { return len(c.In.Content.Rest) }
 
-// DeleteAttachment removes an attachment. It succeeds for a missing attachment, unless Expected
-// requires one.
+// DeleteAttachment removes an attachment. Expected is a precondition on the attachment, not on its
+// document. The command succeeds for a missing attachment, unless Expected requires one.
 type DeleteAttachment struct {
 	DocumentID, Name string
 	Expected         docstore.Expected

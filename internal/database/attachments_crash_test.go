@@ -20,7 +20,8 @@ import (
 
 // After a power cut during an upload, the attachment is either complete or, once the cleaner has
 // run, leaves no data behind. An acknowledged attachment is always complete. The content has 9
-// chunks, so that two parts are written in advance, and the rest with the attachment.
+// chunks, so that two parts of 4 chunks are written in advance, and the last chunk with the
+// attachment.
 func TestUpload_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -45,8 +46,9 @@ func TestUpload_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// yieldingSource is a random source that yields the CPU. It makes any goroutine that starts too
-// early during Open run before the database is fully initialized.
+// yieldingSource is a random source that yields the CPU. Open draws random numbers while it
+// initializes the database, so a goroutine that Open starts too early, such as the cleaner's, gets
+// to run on an incomplete database.
 type yieldingSource struct{ rand.Source }
 
 func (s yieldingSource) Uint64() uint64 {
@@ -56,9 +58,10 @@ func (s yieldingSource) Uint64() uint64 {
 	return s.Source.Uint64()
 }
 
-// wantCompleteOrAbsent opens the database on disk and waits for its cleaner. It checks that
-// attachment x of document a either has the given content, or is missing and has left no rows in
-// the table of chunks. If acked is true, the put was acknowledged, and the attachment must exist.
+// wantCompleteOrAbsent opens the database in the given file system and waits for its cleaner. It
+// checks that attachment x of document a either has the given content, or is missing and has left
+// no rows in the table of chunks. If acked is true, the put was acknowledged, and the attachment
+// must exist.
 func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bool) {
 	t.Helper()
 	o := smallOptions(disk)

@@ -211,8 +211,8 @@ func (m *attachmentMachine) transfer(t *rapid.T, isMove bool) {
 func (m *attachmentMachine) move(t *rapid.T) { m.transfer(t, true) }
 func (m *attachmentMachine) copy(t *rapid.T) { m.transfer(t, false) }
 
-// check compares the lists, contents and counts with the model, and runs the store's consistency
-// check.
+// check compares the attachment lists, contents and counts with the model, and runs the store's
+// consistency check.
 func (m *attachmentMachine) check(t *rapid.T) {
 	var want attachment.Stats
 	unique := map[string]bool{}
@@ -286,7 +286,8 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 	}
 }
 
-// wantNothingLeft deletes all documents and revisions, and checks that no chunk remains.
+// wantNothingLeft deletes all documents and revisions, and checks that no chunk remains. It puts
+// each document first, because only the delete of an existing document purges its revisions.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
 	for _, id := range attachmentIDs {

@@ -21,8 +21,8 @@ func (db *DB) Env() *storage.Env { return db.env }
 // is closed when the index is deleted or replaced.
 func (e Environment) Env() *storage.Env { return e.env }
 
-// IndexDir returns the path of an index's directory, for the database in dir. name is the name of
-// that directory.
+// IndexDir returns the path of an index's directory, for the database in dir. name is the last
+// element of that path.
 func IndexDir(dir, name string) string { return path.Join(dir, IndexesDirName, name) }
 
 // OpenReadOnly opens the database in o.Dir for reading its documents. The result has no indexes,
@@ -74,7 +74,7 @@ func (o *Options) openExisting() (*storage.Env, error) {
 
 // CopyTo copies the database in from.Dir, which must not be open, into the empty directory to.Dir,
 // using to.Encryption. Documents, etags, change vectors and tombstones are preserved; indexes are
-// not copied. If report is not nil, it is called after each step.
+// not copied. If report is not nil, it is called after each transaction of the copy.
 //
 // After an error, including the end of ctx, to.Dir holds a partial database that the caller must
 // remove.

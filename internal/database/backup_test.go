@@ -82,7 +82,8 @@ func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	o := newOptions(disk)
 	indexes := database.IndexDir(o.Dir, "")
 	runWithUsersIndex(t, o, newPut("users/0", userJSON), &database.Delete{ID: "users/0"})
-	must(t, disk.RemoveAll(indexes)) // so that the next index starts after a tombstone was purged
+	// the next run builds the index from scratch, in a database that has already purged a tombstone
+	must(t, disk.RemoveAll(indexes))
 	_, firstEnvID := runWithUsersIndex(t, o, newPut("users/1", userJSON), newPut("users/2", userJSON))
 	copyDirectory(t, disk, saved, indexes)
 	runWithUsersIndex(t, o, newPut("users/3", userJSON), newPut("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})

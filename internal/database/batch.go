@@ -215,15 +215,18 @@ func isHousekeeping(cmd Command) bool {
 	return false
 }
 
-// retainSession keeps the compression session of tx until the commit is durable or has failed.
+// takeCompressionSession adds the compression session of tx, if it has one, to b.sessions, where it
+// stays until the commit is durable or has failed. A session compresses the documents of one
+// transaction, and collects samples of them for training dictionaries.
 func (b *batch) retainSession(tx *storage.WriteTx) {
 	if s := b.db.store.TakeSession(tx); s != nil {
 		b.sessions = append(b.sessions, s)
 	}
 }
 
-// commitSessions passes the committed documents to dictionary training. A session detects by itself
-// whether its commit has failed.
+// endCompressionSessions passes the samples of the committed documents to dictionary training. It
+// may be called after a failure too, because a session detects by itself whether its commit has
+// failed.
 func (b *batch) commitSessions() {
 	for _, s := range b.sessions {
 		s.Committed()

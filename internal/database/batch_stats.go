@@ -14,13 +14,13 @@ type BatchRun struct {
 	Start    time.Time     // UTC
 	Duration time.Duration // until the batch was durable, not counting the time in the queue
 	Commands int
-	Refused  int // how many of the commands failed
+	Refused  int // how many of the commands failed, for any reason
 	Bytes    int // the size of the documents that the commands carried
 }
 
 // BatchStats holds the totals of all batches since the database was opened. Count is the number of
-// batches. Time, Longest and Histogram are the sum, the maximum and the distribution of their
-// durations.
+// batches, and Commands, Refused and Bytes are the sums of these fields of BatchRun. Time, Longest
+// and Histogram are the sum, the maximum and the distribution of their durations.
 type BatchStats struct {
 	Count, Commands, Refused uint64
 	Bytes                    int64

@@ -63,7 +63,8 @@ func TestEnvironments_ReportIO(t *testing.T) {
 	if len(envs) != 1 || envs[0].Name != "documents" || envs[0].Type != "Documents" || envs[0].Dir != "db1" {
 		t.Fatalf("unexpected result: %+v", envs)
 	}
-	if err := db.Do(t.Context(), newPut("a", `{}`)); err != nil { // the data file grows
+	// the first write also grows the data file, so the test examines the second
+	if err := db.Do(t.Context(), newPut("a", `{}`)); err != nil {
 		t.Fatal(err)
 	}
 	last := envs[0].IO.Last()

@@ -16,20 +16,20 @@ import (
 // with errOutOfOrder without changing anything. The goroutine then waits for the predecessor, and
 // submits the Batch again if the predecessor has succeeded.
 
-// PendingBatch is a batch that Begin has submitted.
+// PendingBatch is a Batch that Begin has submitted.
 type PendingBatch struct {
 	batch *Batch
 	done  chan struct{}
 	err   error
 }
 
-// errOutOfOrder rejects a batch that would be applied without its predecessor. It never reaches a
+// errOutOfOrder rejects a Batch that would be applied without its predecessor. It never reaches a
 // caller.
 var errOutOfOrder = errors.New("the batch before this one is not applied yet")
 
-// Begin is an asynchronous Do. The batch is applied only after previous, which may be nil. If
-// previous fails, the batch is not applied and fails with the same error. Begin returns at once,
-// and the caller must call Wait.
+// Begin is an asynchronous Do for a Batch. The Batch is applied only after previous, which may be
+// nil. If previous fails, the Batch is not applied and fails with the same error. Begin returns at
+// once, and the caller must call PendingBatch.Wait.
 func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *PendingBatch {
 	pendingBatch := &PendingBatch{batch: batch, done: make(chan struct{})}
 	if previous != nil {
@@ -43,7 +43,7 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *
 			}
 		}()
 		pendingBatch.err = db.Do(ctx, batch)
-		batch.after = nil // otherwise each batch of a stream would keep all earlier ones in memory
+		batch.after = nil // otherwise each Batch of a stream would keep all earlier ones in memory
 		if !errors.Is(pendingBatch.err, errOutOfOrder) {
 			return
 		}
@@ -57,7 +57,7 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *
 // Done returns a channel that is closed when Wait would no longer block.
 func (b *PendingBatch) Done() <-chan struct{} { return b.done }
 
-// Wait waits for the batch and returns the error that Do would have returned.
+// Wait waits for the Batch and returns the error that Do would have returned.
 func (b *PendingBatch) Wait() error {
 	<-b.done
 	return b.err

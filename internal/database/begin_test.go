@@ -33,9 +33,9 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	}
 }
 
-// All batches are begun at once, so they reach the queue in any order. The statistics count only
-// the 30 batches that are applied and the one that is rejected, not the attempts that were out of
-// order.
+// All Batch commands are begun at once, so they reach the queue in any order. The statistics count
+// only the 30 commands that are applied and the one that is rejected, not the attempts that were
+// out of order.
 func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	const failAt = 30
 	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")
@@ -63,7 +63,7 @@ func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	}
 }
 
-// The first batch runs without an error, and only its commit fails. The second batch must fail too,
+// The first Batch runs without an error, and only its commit fails. The second Batch must fail too,
 // although the disk has space again by then.
 func TestBegin_AppliesNothingAfterFailedCommit(t *testing.T) {
 	tiertest.MediumUnderRace(t)
@@ -71,7 +71,7 @@ func TestBegin_AppliesNothingAfterFailedCommit(t *testing.T) {
 	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), newPut("a", `{}`)))
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.Allocate, errorfs.Rename))
-	// needs a new journal
+	// The document does not fit into the current journal, and the full disk prevents a new one.
 	first := db.Begin(t.Context(), newBatch(newPut("a", `{"s":"`+randomText(60_000)+`"}`)), nil)
 	<-first.Done()
 	disk.Fail(nil)

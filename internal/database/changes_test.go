@@ -145,7 +145,8 @@ func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
-	// b is in a batch that is still growing
+	// The put of b runs before the subscription joins, in a batch that accepts more commands until
+	// release is called. The put of c joins that same batch.
 	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`))
 	sub := watchAll(t, db)
 	lateErr := make(chan error, 1)

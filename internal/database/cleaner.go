@@ -32,7 +32,8 @@ type cleaner struct {
 	closed  bool
 	idle    sync.Cond // signaled when the goroutine exits; uses mu
 
-	// complete uploads that other replicas may read (see Uploads.Stage); guarded by mu
+	// staged holds the complete uploads that other replicas may read before a command attaches them
+	// (see Uploads.Stage). It is guarded by mu.
 	published map[*Uploads][]blob.Blob
 }
 
@@ -125,7 +126,8 @@ func (c *cleaner) clean() error {
 	return nil
 }
 
-// filterUnused returns the stream numbers that have neither an active upload nor a reader.
+// filterUnused returns the stream numbers that have neither an active upload nor a reader. If it
+// omits a stream because of a reader, it sets c.skipped, so that endRead schedules another pass.
 func (c *cleaner) filterUnused(numbers []blob.Number) []blob.Number {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 
 // ApplyClusterTx writes the documents of one cluster-wide transaction, which the cluster has
 // already committed and which can no longer be rejected. It applies each transaction only once,
-// because the store records the log index together with the documents. Transactions must therefore
-// be applied in index order.
+// because the store records the transaction's Raft log index together with the documents.
+// Transactions must therefore be applied in the order of the Raft log.
 type ApplyClusterTx struct {
 	Tx     docstore.ClusterTx // identifies the transaction; Run sets Nth for each document
 	Writes []ClusterTxWrite
@@ -113,8 +113,8 @@ func (c *ApplyClusterTx) eachCommand(yield func(Command) bool) bool {
 	return true
 }
 
-// LastClusterTx returns the index of the last cluster-wide transaction that the database has
-// applied, or 0 if there is none. id is the ID field of docstore.ClusterTx.
+// LastClusterTx returns the Raft log index of the last cluster-wide transaction that the database
+// has applied, or 0 if there is none. id is the ID field of docstore.ClusterTx.
 func (db *DB) LastClusterTx(id string) (index int64, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		index, err = db.store.LastClusterTx(tx, id)

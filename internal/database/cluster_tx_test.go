@@ -18,8 +18,8 @@ import (
 // will do.
 const clusterTxID = "decisionsdecisionsdeci"
 
-// newClusterTx returns the transaction with the given index. Each write is "id=document", or "id="
-// for a delete.
+// newClusterTx returns the transaction with the given Raft log index. Each write is "id=document",
+// or "id=" for a delete.
 func newClusterTx(t testing.TB, index int64, writes ...string) *database.ApplyClusterTx {
 	t.Helper()
 	c := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: clusterTxID, At: time.Unix(1_800_000_000, 0).UTC()}}
@@ -98,7 +98,8 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 		t.Errorf("LastClusterTx() = %d, %v, want 9", last, err)
 	}
 
-	// The last index from another cluster must not suppress the transactions of this one.
+	// The last applied Raft index is kept for each ClusterTx.ID. A transaction with another ID, as
+	// from another cluster, is therefore applied although its index is below 9.
 	other := newClusterTx(t, 2, `a={"n":7}`)
 	other.Tx.ID = databaseID
 	mustDo(other)

@@ -56,7 +56,8 @@ type Delete struct {
 	Automatic bool
 	Out       DeleteResult
 
-	// output is set for a delete by an index; see docstore.Store.DeleteOutput.
+	// output is set if a map-reduce index deletes a document that it has written from a reduce
+	// result; see docstore.Store.DeleteOutput.
 	output *index.OutputDocument
 }
 
@@ -90,7 +91,7 @@ func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tomb
 // SizeBytes implements Command.
 func (c *Delete) SizeBytes() int { return len(c.ID) }
 
-// SaveRevision saves the current version of a document as a revision, regardless of the
+// SaveRevision saves the current version of a document as a revision, regardless of the revisions
 // configuration.
 type SaveRevision struct {
 	ID    string
@@ -131,14 +132,14 @@ func (c *DeletePrefix) SizeBytes() int { return len(c.Prefix) }
 type Batch struct {
 	Reads       ReadSet // must be unchanged before the first command runs
 	Commands    []Command
-	Idempotency *Idempotency // if nil, the batch is applied each time it is submitted
+	Idempotency *Idempotency // if nil, the Batch is applied each time it is submitted
 	// Failed is set to the position in Commands of a command that fails. It is left unchanged
 	// otherwise, so a caller that reads it must initialize it to -1.
 	Failed int
 	Etag   int64 // the database's last etag after the commands have run
 
-	// These fields order the batches of Begin (begin.go). The committer owns them. after is the
-	// Batch that must be applied before this one, or nil.
+	// These fields order the Batch commands that are submitted with Begin (begin.go). The committer
+	// owns them. after is the Batch that must be applied before this one, or nil.
 	after *Batch
 	ranIn *storage.WriteTx // the transaction of the last run, if it succeeded
 	// outOfOrder reports whether the last run failed with errOutOfOrder.

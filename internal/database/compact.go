@@ -28,7 +28,8 @@ type CompactionProgress struct {
 
 // Compact rewrites the database in o.Dir, which must not be open, so that its files hold only live
 // data. Documents, IDs, etags, change vectors and tombstones are preserved. If report is not nil,
-// it is called after each step, in the caller's goroutine.
+// it is called after each transaction of the copy and at the start of each later stage, in the
+// caller's goroutine.
 //
 // If ctx ends before the copy replaces the original, the database is unchanged and Compact returns
 // the error of ctx. A crash at any point leaves the database either unchanged or compacted, and the

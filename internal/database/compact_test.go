@@ -19,8 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// smallStepOptions returns options under which a compaction of a few hundred kilobytes takes many
-// transactions, with flushes and syncs between them.
+// smallTransactionOptions returns options under which a compaction of a few hundred kilobytes takes
+// many transactions, with flushes and syncs between them.
 func smallStepOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	o.Storage.MaxUnflushedBytes = 8 << 20
@@ -44,6 +44,7 @@ func fillDatabase(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
 	return m
 }
 
+// mustRun runs the step's command. It fails the test on an error, unless the step expects one.
 func (s *step) mustRun(t testing.TB, db *database.DB) {
 	t.Helper()
 	if err := db.Do(context.Background(), s.cmd); err != nil && !s.wantConflict {
@@ -192,9 +193,12 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// compactionState infers from the remaining files how far a compaction got: "copying", "marked"
-// (the copy is complete and the swap marker exists), "moving" (the swap is in progress), or
-// "neither" (there are no compaction files).
+// compactionState infers from the remaining files how far a compaction got. A compaction writes its
+// copy to the directory "compact". It then creates the file "swap", the swap marker, and moves the
+// copy over the original.
+//
+// The result is "copying", "marked" (the copy is complete and the swap marker exists), "moving"
+// (the swap is in progress), or "neither" (there are no compaction files).
 func compactionState(disk *memfs.FS) string {
 	exists := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
@@ -277,8 +281,8 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	}
 }
 
-// A swap marker and its copy may reappear if their removal is lost. The next Open must then drop
-// them, and not replace later writes with the outdated copy.
+// A swap marker and its copy may reappear if a power cut undoes their removal. The next Open must
+// then drop them, and not replace later writes with the outdated copy.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -326,8 +330,9 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 }
 
-// Once the swap marker exists, the swap has to be completed, which a read-only open cannot do. The
-// test opens one crash image for each of the four results of compactionState.
+// Once the swap marker exists, the swap has to be completed, which a read-only open cannot do. Such
+// an open must return a *storage.SwapPendingError in the states "marked" and "moving", and succeed
+// in the others. The test opens one crash image for each of the four results of compactionState.
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)

@@ -13,7 +13,8 @@ import (
 )
 
 // BenchmarkCompression_Disk loads 100,000 orders of 1.1 KB, 500 per command, and compacts the
-// database. The metric MB is the size of all files afterwards. Run it with -benchtime 1x.
+// database. The metric s-load is the seconds that the loading took, and MB is the size of all files
+// after the compaction. Run it with -benchtime 1x.
 func BenchmarkCompression_Disk(b *testing.B) {
 	for _, compress := range []bool{false, true} {
 		b.Run(fmt.Sprint("compressed=", compress), func(b *testing.B) {

@@ -20,6 +20,7 @@ type compressedDB struct {
 	*database.DB
 	orders *compressiontest.Orders
 	texts  map[string]string
+	// the number of orders written so far, which selects the next ID
 	next   int
 	states []map[string]string // states[n] has the expected texts after n calls of write
 }
@@ -140,7 +141,7 @@ func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 }
 
 // Compaction copies compressed documents unchanged, together with their dictionaries, which later
-// writes still use. This also holds for an encrypted database, whose dictionary files are sealed
+// writes still use. This also holds for an encrypted database, whose dictionary files are encrypted
 // with another key afterwards.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 	tiertest.MediumUnderRace(t)

@@ -98,8 +98,9 @@ func (c *Consumer) Position() int64 {
 }
 
 // Acknowledge records that the consumer no longer needs any change up to the given etag. The new
-// position is committed atomically with commands, and is durable when Acknowledge returns. Each
-// call is a write, so a consumer of many small batches should not acknowledge every batch.
+// position is committed atomically with the given commands, and is durable when Acknowledge
+// returns. Each call is a write, so a consumer that reads only a few changes at a time should not
+// acknowledge after every read.
 //
 // It returns a *bundle.MissingConsumerError after RemoveConsumer, or an error from Do.
 func (c *Consumer) Acknowledge(ctx context.Context, etag int64, commands ...Command) error {

@@ -153,8 +153,8 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
 }
 
-// TestCrash_KeepsPositions cuts the power at each file operation. A consumer's position must be the
-// last acknowledged one, or the one that was being written.
+// TestCrash_KeepsConsumerPositions cuts the power at each file operation. A consumer's position
+// must be the last acknowledged one, or the one that was being written.
 func TestCrash_KeepsPositions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -222,8 +222,8 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	}
 }
 
-// A commit closes the channel that waiters block on before Do returns. That channel exists only
-// from the time a waiter asks for it until the next commit.
+// Before Do returns, its commit closes the channel that the waiters block on. That channel exists
+// only from the time a waiter asks for it until the next commit.
 func TestAwait_IsWokenByCommit(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()

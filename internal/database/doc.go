@@ -46,6 +46,16 @@
 // content in advance, content.go reads it without holding a snapshot for long, and cleaner.go
 // removes contents that no attachment references.
 //
+// The comments use these terms:
+//   - The known vector of a replica is the change vector that covers the writes that the replica
+//     has (docstore.Store.KnownVector). The settled vector covers the writes that every replica has
+//     (docstore.Store.SettledVector).
+//   - A deletion marker is the tombstone of a document, the record of a removed revision, or a
+//     deleted range of a time series.
+//
+// A call of mutation.Is guards a deliberate bug for mutation testing, and is false in normal
+// builds.
+//
 // The package starts one goroutine for the cleaner while it has work, and one for each Begin.
 // Locking:
 //   - writeQueue.mu is never held while a command runs, a transaction commits or a change is

@@ -28,7 +28,7 @@ type SnapshotHold struct {
 	db            *DB
 	tx            *storage.ReadTx // nil outside ViewHeld
 	holder        SnapshotHolder
-	journalOffset int64 // the journal offset of the snapshot
+	journalOffset int64 // where the snapshot ends in the journal; all later records are retained for it
 	abort         func()
 	registered    bool
 	abortedBytes  atomic.Int64 // the retained bytes at the time the reader was aborted; 0 if it was not
@@ -50,6 +50,8 @@ func (db *DB) ViewHeld(h *SnapshotHold, token string, fn func(tx *storage.ReadTx
 	return fn(tx)
 }
 
+// openSnapshot opens a read transaction on the leased snapshot with the given token, or on the
+// newest state if token is empty. The caller must close it.
 func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 	if token == "" {
 		return db.env.Read()
@@ -93,7 +95,7 @@ func (h *SnapshotHold) Err() error {
 
 // snapshotHolds tracks the registered holds of a database.
 type snapshotHolds struct {
-	count atomic.Int32 // len(list)
+	count atomic.Int32 // len(list), readable without mu
 	mu    sync.Mutex   // guards list; held while a reader is aborted
 	list  []*SnapshotHold
 }

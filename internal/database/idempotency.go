@@ -19,18 +19,19 @@ import (
 // sent. See ADR 0060.
 type Idempotency struct {
 	ID    receipt.ID
-	Tried []string // the tags of the nodes that may already have run the batch
+	Tried []string // the tags of the nodes that may already have run the Batch
 	// Respond builds the response to store from the results of the commands. It runs in the
-	// committer's goroutine, inside the transaction. An error rolls the batch back.
+	// committer's goroutine, inside the transaction. An error rolls the Batch back.
 	Respond func() ([]byte, error)
 
+	// Out is the result: the receipt, which holds the response.
 	Out      receipt.Receipt
 	Replayed bool // Out is the receipt of an earlier attempt; the commands have not run and have no results
 }
 
 // run runs batch, unless a receipt shows that it has already run. In addition to the errors of the
-// batch, it returns an error of kind fault.Invalid if the same client (receipt.ID.Writer) has a
-// later receipt, and an *UnsafeRetryError if the batch could take effect twice.
+// Batch, it returns an error of kind fault.Invalid if the same client (receipt.ID.Writer) has a
+// later receipt, and an *UnsafeRetryError if the Batch could take effect twice.
 func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, i.ID.Writer)
 	if err != nil {
@@ -62,7 +63,7 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 	return err
 }
 
-// checkRetry rejects a batch that would take effect twice if another node has also run it.
+// checkRetry rejects a Batch that would take effect twice if another node has also run it.
 func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
 	selfTag, _ := store.LastWriter()
 	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.Tried), func(tag string) bool { return tag == selfTag })}
@@ -131,8 +132,9 @@ func isOwnDocument(w *patch.Write, id string) bool {
 
 // overtakenHazard returns a reason if vector, the document's change vector, includes a change by
 // one of the other nodes that this replica's known vector lacks, and "" otherwise. Such a change
-// did not arrive in that node's own order, but overtook it through a third node. It may be the
-// first attempt of this very write, which has then arrived here before its receipt.
+// came through a third node, and so has overtaken the writes that its own node sends in order. The
+// change may be the first attempt of this very write, which has then arrived here before its
+// receipt.
 func (r *retryCheck) overtakenHazard(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.isUnknownChange) {

@@ -36,8 +36,8 @@ func (db *DB) Indexes() *index.Set { return db.indexes }
 // results.
 type reduceOutputWriter struct{ db *DB }
 
-// WriteOutput writes the output documents in one batch. If a document is rejected, its Err is set,
-// and the batch is retried without it.
+// WriteOutput writes the output documents in one Batch. If a document is rejected, its Err is set,
+// and the Batch is retried without it.
 func (w reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.OutputDocument) error {
 	remaining := make([]*index.OutputDocument, 0, len(outputs))
 	for i := range outputs {

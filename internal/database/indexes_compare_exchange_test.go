@@ -71,7 +71,8 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 2))
 	values := &fakeValues{}
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
-	// small batches, so that the documents that refer to one value are mapped over several batches
+	// small indexing batches, so that the documents that refer to one value are mapped over several
+	// batches
 	o.Values, o.BatchBytesMax = values, 1<<9
 	const definitions = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
 		"Maps":["from u in docs.Users let v = LoadCompareExchangeValue(u.key) select new { row = Id(u) + \" \" + (v == null ? \"none\" : v.city) }"]}}`

@@ -25,8 +25,8 @@ import (
 // definitionSteps returns three functions that apply successive sets of index definitions. The
 // first set has one auto-index. The second adds an auto-index with more fields, a grouping
 // auto-index, and a static index that loads other documents. The third drops the first auto-index
-// and changes the static index. The auto-index definitions are those that Find proposes for a
-// database without indexes.
+// and changes the static index. To obtain each auto-index definition, definitionSteps calls
+// index.Set.Find on a database without indexes, and takes the definition that Find proposes.
 func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
 	emptySet := openDB(t, memfs.New()).Indexes()
@@ -209,10 +209,14 @@ func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool)
 	return want
 }
 
-// After a power cut at any operation, the indexes agree with the documents, whether the cut lost
-// more of the indexes or of the documents. An index counts as a survivor if it reports mapped
-// documents right after it is opened. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in
-// TestDo_SurvivesPowerCut, but this test uses a fiftieth of the number of images.
+// After a power cut at any operation, the indexes agree with the documents, even if the cut has
+// left an index behind the documents or ahead of them.
+//
+// An index that is rebuilt from scratch always agrees, so the test also requires at least one
+// survivor: an index that reports mapped documents right after it is opened.
+//
+// ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in TestDo_SurvivesPowerCut, but this test
+// uses a fiftieth of the number of images.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 60

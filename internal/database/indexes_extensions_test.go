@@ -75,7 +75,7 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	case 8:
 		in := database.ChangeSeries{}
 		in.In.ID, in.In.Name = id, "HR"
-		for i := range 400 { // enough entries to fill several segments
+		for i := range 400 { // enough time series entries to fill several segments
 			in.In.Appends = append(in.In.Appends, timeseries.Entry{
 				At: timeseries.Instant(random.IntN(5000)*60_000 + i), Values: []float64{float64(random.IntN(1000)) / 8},
 			})
@@ -85,9 +85,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	return nextSeriesCommand(t, random)
 }
 
-// After any sequence of random writes, indexes over counters and time series match entries computed
-// from scratch. Writes that are rejected because their document is missing, in conflict or in
-// another collection, or cannot have counters, are ignored.
+// After any sequence of random writes, indexes over counters and time series have the index entries
+// that expectedEntries computes from scratch. Writes that are rejected because their document is
+// missing, in conflict or in another collection, or cannot have counters, are ignored.
 func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
@@ -100,7 +100,7 @@ func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		o := smallOptions(disk)
 		if seed%2 == 0 {
-			o.BatchBytesMax = 1 << 10 // so that a series is mapped over many batches
+			o.BatchBytesMax = 1 << 10 // so that a series is mapped over many indexing batches
 		}
 		reopen := func(db *database.DB) *database.DB {
 			if db != nil {
@@ -132,7 +132,7 @@ func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 	}
 }
 
-// wantExtensionEntries compares the entries of all indexes with the documents.
+// wantExtensionEntries compares the index entries of all indexes with expectedEntries.
 func wantExtensionEntries(t *testing.T, label string, db *database.DB) {
 	t.Helper()
 	want := expectedEntries(t, db)
@@ -235,7 +235,10 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 	return rows
 }
 
-// A changed counter re-indexes only that counter, and an appended entry only its segment.
+// After a change to a counter, an index maps only that counter again. After an append to a time
+// series, it maps only the segment, the stored run of time series entries, that has changed.
+// wantMappedAfter runs a command, and checks how many counters or segments the named index then
+// maps.
 func TestIndexes_MapOnlyChangedItems(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()))

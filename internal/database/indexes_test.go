@@ -146,9 +146,9 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 }
 
 // An auto-index becomes idle if other indexes are queried for 30 minutes while it is not, and
-// obsolete after three days. A database without any queries keeps its indexes. The index under test
-// is byName; queryOtherAndWantState queries byTotal, and then checks the state of byName and the
-// list of obsolete indexes.
+// obsolete, that is, due for deletion, after three days. A database without any queries keeps its
+// indexes. The index under test is byName; queryOtherAndWantState queries byTotal, and then checks
+// the state of byName and the list of obsolete indexes.
 func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))

@@ -25,11 +25,12 @@ type State struct {
 
 // leases holds the leased snapshots of a database.
 //
-// A lease costs nothing while nothing is written, so expiration needs no timer. Each write batch
-// drops the expired leases (ExpireSnapshots), and the server does so periodically to free what
-// earlier writes have left retained.
+// A lease retains old page versions and journals only as a result of writes, so expiration needs no
+// timer: each write batch drops the expired leases (ExpireSnapshots). The server also calls
+// ExpireSnapshots periodically, to free what a lease has retained if no write follows its
+// expiration.
 type leases struct {
-	count atomic.Int32 // len(byToken)
+	count atomic.Int32 // len(byToken), readable without mu
 
 	mu      sync.Mutex // guards the fields below; held while a transaction is opened or closed, never during a read
 	closed  bool
@@ -70,9 +71,9 @@ func (db *DB) beginLease(description string, duration time.Duration) (Lease, err
 	return l.Lease, nil
 }
 
-// readState returns the state that tx sees. It reads through a clone of tx, because a transaction
-// that has read nothing pins no pages and holds no encryption keys, and tx stays open for the whole
-// lease.
+// readState returns the state that tx sees. It reads through a short-lived clone, because tx stays
+// open for the whole lease. If tx itself read anything, it would keep the pages that it has read,
+// and the encryption keys, for that long.
 func (db *DB) readState(tx *storage.ReadTx) (State, error) {
 	reader := tx.Clone()
 	defer reader.Close()

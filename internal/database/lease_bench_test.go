@@ -39,8 +39,9 @@ func benchPut(i int) *database.Put {
 	return newPut(fmt.Sprint("users/", i), `{"text":"`+strings.Repeat("x", 260)+`","@metadata":{"@collection":"Users"}}`)
 }
 
-// BenchmarkDo_Leases overwrites random documents with 64 writers, with and without a leased
-// snapshot open at all times. Run it for 30 s, the lifetime of a lease.
+// BenchmarkDo_Leases overwrites random documents with 32 writers per GOMAXPROCS. A new snapshot is
+// leased once per interval, so that one is open at all times; an interval of 0 means no leases. Run
+// it for 30 s, the lifetime of a lease.
 func BenchmarkDo_Leases(b *testing.B) {
 	for _, interval := range []time.Duration{0, database.LeaseDurationMax, time.Second} {
 		b.Run(fmt.Sprintf("begun-every=%v", interval), func(b *testing.B) {
@@ -66,8 +67,8 @@ func BenchmarkDo_Leases(b *testing.B) {
 	}
 }
 
-// holdLeases begins a lease at once, and then one per interval, until stop is closed. It returns
-// the peak memory of page versions.
+// holdLeases begins a lease at once, and then one per interval, until stop is closed. If interval
+// is 0, it begins none. It returns the peak memory of page versions.
 func holdLeases(b *testing.B, db *database.DB, interval time.Duration, stop chan struct{}) (peak int64) {
 	b.Helper()
 	ticker := time.NewTicker(100 * time.Millisecond)

@@ -48,8 +48,8 @@ func openWithClock(t testing.TB, now *time.Time, configure func(*database.Option
 	return db
 }
 
-// A lease expires by the database's clock, after at most LeaseDurationMax. The read transaction of an
-// expired lease stays open until the next write.
+// A lease expires by the database's clock, after at most LeaseDurationMax. The read transaction of
+// an expired lease stays open until the next write.
 func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)

@@ -28,36 +28,39 @@ const (
 	// more
 	takeCountMax = 16
 	// largeBatchCount is the number of commands that justify a journal write of their own, unless
-	// more commands than that remain queued.
+	// more commands remain queued than the batch has; see batch.isLargeEnough.
 	largeBatchCount = 32
 	largeBatchBytes = 1 << 20 // bytes of documents that justify a journal write of their own
 	// mergeBytesMax is the size at which a batch takes no more commands, because a larger batch
-	// would save nothing, add latency, and outgrow the pooled buffers. The last command that it
-	// takes may exceed this size, but not Options.BatchBytesMax, unless it is the only command.
+	// would save nothing, add latency, and outgrow the pooled buffers. The last command that a
+	// batch takes may bring it above this size, but not above Options.BatchBytesMax, unless that is
+	// its only command.
 	mergeBytesMax    = 4 << 20
 	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 
-	// reservedBytesMax is the disk space reserved for deletes: 4 MiB for the pages that the
-	// tombstones of a large database may take at once, plus the pages that point to them.
+	// reservedBytesMax is the disk space reserved for deletes, which must store tombstones before
+	// anything is freed. The tombstones of a large database may allocate 4 MiB of pages at once
+	// (section.SectionPagesMax). The rest is for the pages that point to them.
 	reservedBytesMax = 4<<20 + 512<<10
 
-	// A compaction on a full disk commits and syncs the copy in small steps, so that it needs few
-	// journals. Documents of many MiB may be too large for these limits.
+	// These replace MaxUnflushedBytes and JournalBytesMax when Compact retries on a full disk. The
+	// copy is then committed and synced in small transactions, so that it needs few journals.
+	// Documents of many MiB may be too large for these limits.
 	lowSpaceUnflushedBytes = 64 << 20
 	lowSpaceJournalBytes   = 1 << 20
 
-	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax. It is about what journals
-	// take anyway under a heavy write load. On a full disk, the limit is divided by
-	// lowSpaceHeldBackDivisor.
+	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax. That is roughly the disk
+	// space that journals take anyway under a heavy write load. On a full disk, the limit is
+	// divided by lowSpaceHeldBackDivisor.
 	heldBackBytesMax        = 512 << 20
 	lowSpaceHeldBackDivisor = 16
 
-	// batchesKeptMax is the number of recent batches that are listed individually: a quarter of a
+	// batchesKeptMax is the number of recent batches that BatchStats.Recent lists: a quarter of a
 	// second's worth at the highest rate, at 56 bytes each.
 	batchesKeptMax = 512
 
 	// A batch that takes at least stallMin, the time of a hundred commits on an SSD, is a stall.
-	// The stallsMax longest stalls are listed for stallsKeptFor.
+	// DB.Stalls lists the stallsMax longest stalls that began within the last stallsKeptFor.
 	stallMin      = 10 * time.Millisecond
 	stallsMax     = 10
 	stallsKeptFor = 10 * time.Minute

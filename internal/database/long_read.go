@@ -8,8 +8,9 @@ import (
 )
 
 // LongRead reads one snapshot for a long time, in a series of View calls. Between the calls it
-// holds nothing that could block a write: if the memory for page versions runs low, it loses its
-// snapshot and continues on the newest one. A LongRead is not safe for concurrent use.
+// holds nothing that could block a write, because it keeps the snapshot through a lease. If the
+// lease ends, as it does when the memory for page versions runs low (see ExpireSnapshots), the read
+// continues on the newest snapshot. A LongRead is not safe for concurrent use.
 type LongRead struct {
 	db    *DB
 	token string

@@ -97,7 +97,7 @@ func (m *model) counts() map[string][2]int64 {
 // step holds one command, the state that it leads to, and a function that checks its result.
 type step struct {
 	cmd          database.Command
-	wantConflict bool // the command must fail with a conflict
+	wantConflict bool // the command's precondition must fail, with a *docstore.ConflictError
 	after        *model
 	checkResult  func() error
 }
@@ -224,7 +224,8 @@ func (m *model) nextDeletePrefix(after *model, random *rand.Rand) step {
 	}}
 }
 
-// nextBatch draws a batch. Each command is drawn from the state that the earlier ones leave.
+// nextBatch draws a database.Batch. Each command is drawn from the state that the earlier ones
+// leave.
 func (m *model) nextBatch(after *model, random *rand.Rand) step {
 	var batch database.Batch
 	var resultChecks []func() error
@@ -265,7 +266,7 @@ func (m *model) nextHiLo(after *model) step {
 }
 
 // nextRefused draws a put whose precondition fails. Half of the time that put follows a valid put
-// in a batch, so that the batch has already written something when it fails.
+// in a database.Batch, so that the Batch has already written something when it fails.
 func (m *model) nextRefused(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
 	conflicting := putCommand(id, drawText(collection, random), docstore.At(changeVectorAt(m.etag+100)))

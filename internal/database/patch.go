@@ -139,7 +139,7 @@ func (c *Patch) SizeBytes() int {
 	return c.In.SizeBytes()
 }
 
-// hasPlanners reports whether any command in the batch is a planner.
+// hasPlanners reports whether any command in the Batch is a planner.
 func (b *Batch) hasPlanners() bool {
 	for _, cmd := range b.Commands {
 		if _, ok := asPlanner(cmd); ok {
@@ -149,7 +149,7 @@ func (b *Batch) hasPlanners() bool {
 	return false
 }
 
-// makePlan plans each patch of the batch in turn, taking into account the documents that earlier
+// makePlan plans each patch of the Batch in turn, taking into account the documents that earlier
 // puts, deletes and patches write. A plan that other kinds of commands make invalid is redone in
 // the writer. Most planning errors are also left to the writer, because an earlier command may
 // change what the script reads, or be rejected first.

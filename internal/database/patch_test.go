@@ -55,7 +55,7 @@ func newPatch(id, source string, args ...string) *database.Patch {
 }
 
 // Concurrent clients increment document "a" with patches, in one of three ways: with a single
-// patch, with two patches in one batch, or from the patch of document "b". No increment may be
+// patch, with two patches in one Batch, or from the patch of document "b". No increment may be
 // lost.
 func TestPatch_LosesNoUpdate(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
@@ -92,8 +92,8 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 	}
 }
 
-// slowScript runs for far longer than the writer allows, but takes few steps, because it spends its
-// time backtracking in one regular expression match.
+// slowScript runs for far longer than the writer allows. It spends its time backtracking in one
+// regular expression match, so it exceeds the limits on time, and not script.Limits.Steps.
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
@@ -102,7 +102,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Do first runs a script on a snapshot, outside the writer; this is called planning. During
-	// planning, only the time limit in script.Limits applies.
+	// planning, the script runs into the time limit in script.Limits, and the writer's much shorter
+	// limit does not apply.
 	var limitErr *script.LimitError
 	if err := db.Do(t.Context(), newPatch("a", slowScript)); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("alone: %v, want a *script.LimitError for the time limit", err)
@@ -128,8 +129,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	}
 }
 
-// The earlier commands of a batch may change the state that a script saw during planning. A failure
-// during planning therefore does not reject the batch: only a failure in the writer does.
+// The earlier commands of a Batch may change the state that a script saw during planning. A failure
+// during planning therefore does not reject the Batch: only a failure in the writer does.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))

@@ -7,15 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// purgeBatchMax limits the tombstones that one transaction purges, so that other writes wait only a
-// few milliseconds.
+// purgeBatchMax limits the deletion markers of each kind, or the expired receipts, that one command
+// removes, so that other writes wait only a few milliseconds.
 const purgeBatchMax = 1024
 
 // PurgeTombstones removes the deletion markers up to the etags in Limits. See
 // bundle.Store.PurgeTombstones.
 type PurgeTombstones struct {
 	Limits   bundle.PurgeLimits
-	BatchMax int // the maximum number of markers of each kind
+	BatchMax int // the maximum number of markers of each kind to remove
 	Out      bundle.PurgeCounts
 }
 

@@ -70,8 +70,8 @@ func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	idx, err := db.Indexes().Index("A")
 	must(t, err)
 	must(t, idx.Wait(t.Context()))
-	// Pause waits for any running indexing batch. While a batch runs, the index holds back all
-	// later tombstones.
+	// While an indexing batch runs, the index retains all later tombstones, of any collection.
+	// Pause waits for such a batch to end, so that it cannot prevent the purge below.
 	idx.Pause()
 	putAndDelete("sessions/1")
 	wantPurged(1)

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ReadSet lists the data that a client read before it built a batch. The batch is applied only if
+// ReadSet lists the data that a client read before it built a Batch. The Batch is applied only if
 // all of it is unchanged, so the reads and the writes act as one atomic step.
 //
 // Documents are compared individually. A prefix or a collection counts as changed if any document
@@ -83,8 +83,8 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if err != nil {
 		return err
 	}
-	// If Since is in the future, the database was replaced by an older copy, which never had the
-	// state that was read.
+	// If Since is higher than the last etag, the database was replaced by an older copy, which
+	// never had the state that was read.
 	rolledBack := r.Since > last
 	for _, prefix := range r.Prefixes {
 		changed, err := store.ChangeFeed().PrefixChanged(tx, prefix, r.Since, prefixChangesMax)

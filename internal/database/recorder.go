@@ -122,8 +122,9 @@ type recorder struct {
 	outOfOrder map[uint64][]byte
 	buf        []byte // to be written at off
 	off        int64
-	stopped    bool
-	err        error // the error that stopped the recording
+	// stop has been called, so no more batches may enter
+	stopped bool
+	err     error // the error that ended the recording early; later entries are discarded
 }
 
 // enter returns the sequence number for a batch. It returns false if the recording has just been

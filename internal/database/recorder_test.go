@@ -48,7 +48,7 @@ func (m *model) withoutVectors() *model {
 }
 
 // Replaying a recording into an empty database with another ID produces the same documents, whether
-// the commands ran singly, were merged or were rejected.
+// the commands ran alone, shared a transaction or were rejected.
 func TestReplay_GivesEqualDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := 6
@@ -127,7 +127,7 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 		t.Fatal("a put with a wrong precondition succeeded")
 	}
 	must(t, db.Do(t.Context(), &database.Delete{ID: "A"}))
-	// a command type that cannot be recorded
+	// a command type without an encoding, which is recorded as recording.Other
 	must(t, db.Do(t.Context(), &countingCommand{Command: newPut("c", `{}`)}))
 	must(t, db.StopRecording())
 
@@ -195,9 +195,9 @@ func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
 	}
 }
 
-// A recording stops on a full disk and logs one warning. Commands continue unaffected. The write of
-// the header, at offset 0, succeeds. The next write to the file fails after 100,000 bytes, in the
-// middle of an entry.
+// A recording stops on a full disk and logs one warning. Commands continue unaffected. The first
+// write to the file, at offset 0, succeeds. The next one fails after 100,000 bytes, in the middle
+// of an entry.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inner := memfs.New(memfs.WithoutCrashes())

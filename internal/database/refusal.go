@@ -11,8 +11,8 @@ import (
 // too. The time is limited, because a smaller write may still fit.
 const refusalValidFor = 10 * time.Second
 
-// refusal records that storage refused the last write, because the disk was full or because old
-// readers retained too much memory.
+// refusal records that storage refused the last write, because the disk was full or because readers
+// of old snapshots retained too much memory.
 type refusal struct {
 	err error
 	at  time.Time
@@ -21,7 +21,7 @@ type refusal struct {
 // CanWrite returns the reason why writes are currently refused, or nil. For refusalValidFor after a
 // refused write, it returns that write's error. After that it checks whether the cause is gone,
 // without needing another write: it tries to allocate the missing disk space, and checks whether
-// old readers still use much memory.
+// readers of old snapshots still retain much memory.
 func (db *DB) CanWrite() error {
 	if err := db.env.CanWrite(); err != nil {
 		return err
@@ -68,9 +68,9 @@ func (db *DB) recordRefusal(err error) {
 	}
 }
 
-// checkGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to a client:
-// local bookkeeping, and transactions that the cluster has already committed. A database needs
-// those to open and to serve reads.
+// checkWriteGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to a
+// client: local bookkeeping, and transactions that the cluster has already committed. A database
+// needs those to open and to serve reads.
 func (db *DB) checkGuard(cmd Command) error {
 	if db.options.WriteGuard == nil {
 		return nil

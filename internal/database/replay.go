@@ -147,8 +147,9 @@ func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 	return cmd, nil
 }
 
-// decodeBatch decodes a batch, which cannot contain other batches. It skips and counts the commands
-// that cannot be replayed.
+// decodeBatch decodes a recorded Batch, which cannot contain another Batch. Each field is one
+// command: its recording.Kind (1 byte), followed by its own fields. decodeBatch skips and counts
+// the commands that cannot be replayed.
 func (r *replayer) decodeBatch(fields [][]byte, at time.Time) (Command, error) {
 	b := &Batch{Commands: make([]Command, 0, len(fields))}
 	for _, field := range fields {
@@ -197,4 +198,5 @@ func (f *fieldReader) number() int64 {
 	return int64(binary.BigEndian.Uint64(field))
 }
 
+// isComplete reports whether no field was missing or malformed, and none is left unread.
 func (f *fieldReader) isComplete() bool { return !f.malformed && len(f.fields) == 0 }

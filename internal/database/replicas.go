@@ -133,13 +133,15 @@ func (t *writeTracker) add(w Writes) {
 	}
 }
 
+// result returns the combined Writes of all tracked commands. ok is false if none was tracked.
 func (t *writeTracker) result() (w Writes, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.writes, t.hasWrites
 }
 
-// throttle delays a command of a load while the majority lags.
+// throttle delays a command of a bulk load (see RunLoad) while the majority lags. It does nothing
+// for other commands.
 func (db *DB) throttle(ctx context.Context) error {
 	t, r := db.trackerFromContext(ctx), db.replicas.Load()
 	if t == nil || !t.isLoad || r == nil {

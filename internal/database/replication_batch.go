@@ -13,8 +13,9 @@ import (
 // ReplicationBatch stores a batch of changes from another replica, together with the new position
 // in that replica's feed, in one transaction. Applying the same changes again is harmless.
 //
-// It fails with a *blob.MissingError, and stores nothing, if a content is neither stored nor
-// uploaded. That happens if the content was removed after the receiver had checked for it.
+// It fails with a *blob.MissingError, and stores nothing, if an attachment content is neither
+// stored, nor uploaded, nor listed in Lost. That happens if the content was removed after the
+// receiver had checked for it.
 type ReplicationBatch struct {
 	Source   string          // the ID of the sending replica; the key under which the position is stored
 	From, To bundle.Position // positions in the sender's change feed; From is the To of the previous batch
@@ -34,8 +35,9 @@ type ReplicationBatch struct {
 	// position that any task of the sender has reached.
 	FurthestKey string
 
-	Out           changevector.Vector // the result: this replica's known vector after the batch
-	Repeated      int                 // the result: the number of items that this replica already had
+	Out changevector.Vector // the result: this replica's known vector after the batch
+	// the result: how many of Items this replica already had; External is not counted
+	Repeated      int
 	RepeatedBytes int
 }
 

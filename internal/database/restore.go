@@ -26,8 +26,10 @@ type Restore struct {
 	// *docstore.InvalidIDError if its ID differs in case.
 	KeepOthers bool
 
-	Missing []bundle.Attachment // the attachments that were omitted because their contents are unavailable
-	Found   ExistingDocument
+	// the result: the attachments that were omitted because their contents are unavailable
+	Missing []bundle.Attachment
+	// the result, if Compare is set
+	Found ExistingDocument
 }
 
 // ExistingDocument describes what was stored under the ID of an imported document.
@@ -106,8 +108,9 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 	return existing, nil
 }
 
-// isOlderHiLo reports whether the imported document is a HiLo document whose Max does not exceed
-// the Max of the stored document. Such a document must be skipped, so that no ID is issued twice.
+// isOlderHiLo reports whether the imported document is a HiLo document whose field Max, the highest
+// number that has been issued, does not exceed Max in the stored document. Such a document must be
+// skipped, so that no ID is issued twice.
 func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
 	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docstore.HiLoCollection {
 		return false, nil

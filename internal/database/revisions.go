@@ -58,8 +58,8 @@ func (c *RevertTo) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *RevertTo) SizeBytes() int { return 0 }
 
 // RemoveRevisions removes up to Limit revisions of the given documents in one transaction. It
-// removes the revisions that match Filter or, if Enforce is set, the revisions that the
-// configuration does not keep.
+// removes the revisions that match Filter or, if Enforce is set, the revisions that the database's
+// revisions configuration does not keep.
 type RemoveRevisions struct {
 	IDs     []string
 	Enforce *docstore.EnforceOptions // if not nil, enforce the configuration and ignore Filter

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplySchedule processes the documents whose time has come at Now. Depending on Schedule, it
-// deletes the documents whose @expires has passed, or rewrites those whose @refresh has passed
-// without that property.
+// ApplySchedule processes the documents that are due at Now. Depending on Schedule, it either
+// deletes the documents whose @expires has passed, or rewrites the documents whose @refresh has
+// passed, removing @refresh from their metadata.
 type ApplySchedule struct {
 	Schedule  docstore.Schedule
 	Now       time.Time

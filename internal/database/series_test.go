@@ -18,8 +18,9 @@ import (
 )
 
 // nextSeriesCommand returns a write to a document or, more often, to its time series: an append,
-// increment, delete, copy or policy run. Timestamps are whole minutes (60,000 ms). The prefix
-// "INC:" makes a series incremental.
+// increment, delete, copy, or an ApplySeriesPolicies that computes rollups. Timestamps are whole
+// minutes (60,000 ms). The prefix "INC:" makes a series incremental. The command may name a
+// document or series that does not exist, so the tests ignore that error.
 func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
@@ -132,7 +133,7 @@ func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 	for range 150 {
 		cmd := nextSeriesCommand(t, random)
 		if _, ok := cmd.(*database.ApplySeriesPolicies); ok {
-			continue // policy runs are not recorded
+			continue // it is recorded as recording.Other, which cannot be replayed
 		}
 		if err := db.Do(t.Context(), cmd); err != nil && !strings.Contains(err.Error(), "does not exist") {
 			t.Fatal(err)

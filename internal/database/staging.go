@@ -40,8 +40,7 @@ func (u *Uploads) Adopt(other *Uploads) {
 	other.numbers = nil
 }
 
-// publishUpload makes the complete upload b readable by its hash, for Uploads.Stage, until
-// endUploads.
+// addStaged makes the complete upload b readable by its hash, for Uploads.Stage, until endUploads.
 func (c *cleaner) publishUpload(u *Uploads, b blob.Blob) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -51,8 +50,8 @@ func (c *cleaner) publishUpload(u *Uploads, b blob.Blob) {
 	c.published[u] = append(c.published[u], b)
 }
 
-// beginReadUpload is like beginRead, for the staged upload with the given hash (see publishUpload).
-// ok is false if there is none.
+// beginReadStaged is like beginRead, for the staged upload with the given hash (see addStaged). ok
+// is false if there is none.
 func (c *cleaner) beginReadUpload(h blob.Hash) (b blob.Blob, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

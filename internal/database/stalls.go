@@ -83,7 +83,8 @@ type stallTrace struct {
 	throttled, gcEnded bool
 	documentsIO        iometrics.BusyTime // the I/O time of the documents' environment
 	index              string             // the index that used the disk most
-	indexBusy          time.Duration
+	// the time that this index spent writing and syncing
+	indexBusy time.Duration
 }
 
 // inferCause returns the most likely cause of the stall. A kind of I/O counts as the cause if it
@@ -147,8 +148,8 @@ func (l *stallLog) isAmongLongest(run BatchRun) bool {
 	return last < 0 || l.longest[last].Duration < run.Duration
 }
 
-// nthLongestInMinute returns the index of the nth longest stall that began in the same minute as
-// at, or -1 if there are fewer.
+// nthLongestInMinute returns the position in l.longest of the nth longest stall that began in the
+// same minute as at, or -1 if there are fewer.
 func (l *stallLog) nthLongestInMinute(n int, at time.Time) int {
 	for i := range l.longest {
 		if l.longest[i].Start.Unix()/60 == at.Unix()/60 {

@@ -25,7 +25,7 @@ import (
 type Uploads struct {
 	db            *DB
 	bufferedBytes int           // the size of the content tails that are buffered until their command runs
-	numbers       []blob.Number // the streams written in advance
+	numbers       []blob.Number // the streams of chunks (see package blob) that were written in advance
 }
 
 // NewUploads returns an empty Uploads. The caller must close it after the command that attaches the
@@ -41,7 +41,8 @@ func (u *Uploads) Close() {
 }
 
 // Upload receives one content through Write calls. It is for callers that get the content piece by
-// piece, and have no io.Reader to pass to Uploads.Read. Unlike Read, it does not stage the content.
+// piece, and have no io.Reader to pass to Uploads.Read. Unlike Read, it does not copy the content
+// to the other replicas (see Uploads.Stage).
 type Upload struct {
 	uploadState
 	part []byte // up to uploadPartBytes that are not written yet
@@ -75,8 +76,8 @@ func (u *Upload) Finish(ctx context.Context) (bundle.Content, error) {
 }
 
 // Flush writes the buffered tails of the given contents in one transaction, so that many short
-// contents cost only one write. It updates the contents in place. Afterwards each has a stream
-// number, even an empty one.
+// contents cost only one write. It updates the contents in place. Afterwards each content has a
+// Number in the blob store, even if the content is empty.
 func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
@@ -133,12 +134,12 @@ func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, err
 }
 
 // fill reads until p is full or the reader returns io.EOF. Unlike io.ReadFull, it distinguishes a
-// normal end from a truncated stream, which the reader reports as io.ErrUnexpectedEOF.
+// normal end from truncated input, which the reader reports as io.ErrUnexpectedEOF.
 func fill(p []byte, from io.Reader) (n int, eof bool, err error) {
 	for n < len(p) {
 		read, err := from.Read(p[n:])
 		n += read
-		if err == io.EOF { // a wrapped io.EOF reports a failure, not the end of the stream
+		if err == io.EOF { // a wrapped io.EOF reports a failure, not the end of the input
 			return n, true, nil
 		}
 		if err != nil {

@@ -41,8 +41,9 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	return db.commit(ctx, cmd)
 }
 
-// commitOnce queues cmd and waits for its outcome. If cmd is first in the queue, the caller commits
-// the batch.
+// commitOnce makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits
+// for its outcome. If cmd is first in the queue, the calling goroutine becomes the committer, and
+// commits the batch.
 func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -123,7 +124,8 @@ func (db *DB) commitBatch() {
 	db.returnBatch(batch)
 }
 
-// runPending runs the command of p, and records its etags if p is tracked.
+// runPending runs the command of p. If p is tracked for the write concern, runPending also records
+// the last etag before and after the command.
 func (db *DB) runPending(tx *storage.WriteTx, p *pending) (err error) {
 	if !p.tracked {
 		return db.runCommand(tx, p.cmd)

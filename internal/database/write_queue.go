@@ -24,7 +24,8 @@ type pending struct {
 	tx   storage.TxID // the transaction that the command last ran in
 	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
-	// If tracked is set, the writer records the last etag before and after the command.
+	// tracked is set if the caller runs inside WithWriteConcern or RunLoad. The committer then
+	// records the last etag before and after the command, for DB.describeWrites.
 	tracked               bool
 	etagBefore, etagAfter int64
 }

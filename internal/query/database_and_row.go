@@ -31,8 +31,7 @@ type CompareExchangeValues interface {
 
 // Row is one row of a result, before the select clause is applied.
 type Row struct {
-	// Document is the matching document. For a reduce result, only Data is set, and holds the
-	// result.
+	// Document is the matching document. A reduce result is in Data, and sets no other field.
 	Document docstore.Document
 	Indexed  bool         // an index found the row, rather than the document store
 	Stored   StoredFields // the stored fields of the index entry; nil if there are none
@@ -41,7 +40,7 @@ type Row struct {
 	Spatial  *Spatial // set if the result is ordered by distance
 	Encoded  []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
-	indexRow uint64 // the row number in the index
+	indexRow uint64 // the number of the index entry; see inverted.Hit.Row
 }
 
 // StoredFields gives access to the fields that an index stores with an entry, which can be read

@@ -7,7 +7,9 @@
 // Result.IncludedDocuments (include.go) reads the documents that the rows refer to.
 //
 // The source of a query is what its from clause names. A match is a document or an index entry that
-// satisfies the where clause; an index reports it as a hit. A row is one item of the result.
+// satisfies the where clause; an index reports it as a hit. A row is one item of the result, except
+// that package inverted calls an index entry a row. A related document is one that a row refers to.
+// A declared function or time series is one that the query text defines with the keyword "declare".
 //
 // Execution has two stages. The first stage finds the rows. If the document store can evaluate the
 // query without an index, the plan has an accessPath (access.go): all documents of the source,
@@ -26,7 +28,7 @@
 // fields that no document has.
 //
 // A subscription supplies its own rows, so a Matcher (matcher.go) has only the second stage. A
-// MatchBatch (match_batch.go) builds the items of one batch.
+// MatchBatch (match_batch.go) builds a batch of items: the JSON that is sent for each document.
 //
 // The package knows nothing about HTTP or the storage format of documents, and starts no
 // goroutines. A Plan holds no transaction and may be run many times, including concurrently. A

@@ -18,7 +18,7 @@ type sourceState struct {
 	replicaID       string // each replica has its own etags, which are not comparable across replicas
 	documentCount   int64
 	lastEtag        int64
-	externalVersion uint64 // compare-exchange state if read, plus the time if Plan.volatile
+	externalVersion uint64 // changes with compare-exchange values or the time, if either is used
 }
 
 // readsRelated reports whether the result contains data other than the documents of the source.

@@ -31,8 +31,7 @@ func (t *translator) isGrouped() bool {
 	return t.requirements != nil && len(t.requirements.GroupBy) > 0
 }
 
-// planGroups records the group by keys and the aggregates of the select clause as index
-// requirements.
+// planGroups adds the group by keys and the selected aggregates to the index requirements.
 func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	for _, k := range keys {
 		t.requirements.GroupBy = append(t.requirements.GroupBy, index.GroupKey{Path: t.relativePath(k.Path), Array: k.Array})

@@ -139,7 +139,7 @@ func (r *Result) collectIncludes(row *Row) error {
 	}
 	r.included.unresolved = r.included.unresolved[:0]
 	for i := range includes.documents {
-		if ref := &includes.documents[i]; len(ref.steps) == 0 { // a bare alias, of from or load
+		if ref := &includes.documents[i]; len(ref.steps) == 0 { // the path is just an alias
 			p.forEachDocumentID(&ref.field, r.included.addID)
 		} else if !p.forEachReferencedID(ref, r.included.addID) {
 			r.included.unresolved = append(r.included.unresolved, ref)

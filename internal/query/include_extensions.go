@@ -57,6 +57,7 @@ func (pl *planner) stringArgs(values []rql.Value) []string {
 	return names
 }
 
+// addCounters adds names to the included counters of a document. An empty list means all counters.
 func (s *includeSet) addCounters(id string, names []string) {
 	i, ok := s.counterIndex[id]
 	if !ok {

@@ -8,23 +8,20 @@ const sortedIDsMax = 1 << 20
 // the collection pays for each field.
 const fieldsMax = 200
 
-// relatedCacheMax limits the number of related documents that a query caches to avoid repeated
-// lookups.
+// relatedCacheMax limits the related documents that a query caches to avoid repeated lookups.
 const relatedCacheMax = 1024
 
-// relatedCacheBytesMax limits the total size of the cached related documents, for each running
-// query.
+// relatedCacheBytesMax limits the total size of the related documents that one query caches.
 const relatedCacheBytesMax = 16 << 20
 
 // distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
 const distinctMax = 1 << 20
 
-// stepCreditRuns is a query's initial budget of script steps, as a multiple of the limit for one
-// run (see Result.runScript). It allows some rows to have long arrays, as long as most do not.
+// stepCreditRuns is a query's initial budget of script execution steps, as a multiple of the limit
+// for one run (see Result.runScript). It lets some rows exceed that limit, as long as most do not.
 const stepCreditRuns = 100
 
-// seriesRowsMax limits the number of time series entries or buckets in one row: about 64 MiB of
-// JSON.
+// seriesItemsMax limits the time series entries or buckets in one row: about 64 MiB of JSON.
 const seriesRowsMax = 500_000
 
 // includedMax limits the number of documents that one result includes. Their IDs are kept in memory

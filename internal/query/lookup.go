@@ -14,7 +14,7 @@ import (
 type lookup struct {
 	query inverted.Query
 	order []inverted.Order
-	// sorters holds the custom sorters of the inverted.ByKey orderings, by position in order.
+	// sorters holds the custom sorters of the inverted.ByKey orderings, by index in lookup.order.
 	sorters      map[int]sorter
 	requirements *index.Requirements // what an auto-index must provide; nil if the query names its index
 	queried      []queriedField      // the fields that the named index must have

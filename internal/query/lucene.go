@@ -180,7 +180,7 @@ func (p *luceneParser) parseRange(closing string, exclusive bool) inverted.Query
 	return r
 }
 
-// parseTerm parses a term, which may contain wildcards or be followed by ~.
+// parseTerm parses a term, which may have wildcards, or a ~ with a similarity (by default 0.5).
 func (p *luceneParser) parseTerm() inverted.Query {
 	var literal, pattern strings.Builder
 	hasWildcard := false
@@ -236,7 +236,7 @@ func quoteRegexByte(c byte) string {
 // phraseQuery matches text that contains the words of the phrase consecutively and in order. With a
 // nonzero distance, the words may be in any order, with at most distance other words among them.
 // Only the index knows whether the field is analyzed, so Result.rewrite replaces the query at
-// search time.
+// search time. It embeds inverted.All only so that it can be part of a query tree until then.
 type phraseQuery struct {
 	inverted.All
 	field, text string

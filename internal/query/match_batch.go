@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// MatchBatch builds the items of one subscription batch and collects their includes. It is not safe
-// for concurrent use.
+// MatchBatch builds the items of one subscription batch, each the JSON that a worker receives for
+// one document, and collects their includes. It is not safe for concurrent use.
 type MatchBatch struct {
 	matcher *Matcher
 	r       Result

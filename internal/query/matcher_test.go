@@ -316,6 +316,8 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 	wantIncluded("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", unclosedSeriesJSON("12:01")+"}")
 }
 
+// The JSON of the 200,000 entries exceeds batchIncludedBytesMax, so the batch must omit its time
+// series, but still include its documents.
 func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 200,000 entries")

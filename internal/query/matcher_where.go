@@ -97,8 +97,8 @@ func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	return names
 }
 
-// reservedNames cannot be variables, or are already defined in every program. Keywords that are
-// followed by a value are not listed, because the scanner recognizes them.
+// reservedNames cannot be variables, or are already defined in every program. Keywords that precede
+// a value, such as typeof, are not listed: freeNames recognizes them by Token.EndsValue.
 var reservedNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
 	load null package private protected public static super this true try undefined`)
 

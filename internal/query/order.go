@@ -21,7 +21,8 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
-			if t.rejectDeclaredFunction(by); t.err != nil { // the code below relies on the arguments of built-in functions
+			// the parser has checked the arguments only for built-ins
+			if t.rejectDeclaredFunction(by); t.err != nil {
 				return nil
 			}
 			t.orderByCall(&o, by, item.As)

@@ -118,8 +118,7 @@ func (pl *planner) fail(err error) {
 	}
 }
 
-// reject records an *InvalidError that describes the problem and what to write instead. It returns
-// a predicate that never holds, for the caller to return as a placeholder.
+// reject records an *InvalidError that describes the problem and what to write instead.
 func (pl *planner) reject(at rql.Pos, what, instead string) {
 	pl.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }

@@ -30,7 +30,7 @@ func (r *Result) compileSelection() (err error) {
 	return nil
 }
 
-// compile compiles the tolerant variant of p or, if that has a syntax error, the original one.
+// compile compiles p.tolerant or, if that has a syntax error, p.original; see the type program.
 func (db *Database) compile(p *program) (*script.Program, error) {
 	if db.Scripts == nil {
 		return nil, &ScriptsMissingError{}
@@ -66,9 +66,9 @@ func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, 
 	return result.Returned, nil
 }
 
-// runScript runs one script of the query. All runs share a step budget, which starts at
-// stepCreditRuns times the per-run limit. Each run adds that limit once more, and may use all steps
-// that earlier runs left over.
+// runScript runs one script of the query. All runs share a budget of script execution steps, which
+// starts at stepCreditRuns times the per-run limit. Each run adds that limit once more, and may use
+// all steps that earlier runs left over.
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
 	in.Limits = r.db.Limits.WithDefaults()
 	if in.Background = r.background; in.Background { // in a subscription, each run has only the per-run limit

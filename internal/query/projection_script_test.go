@@ -19,8 +19,9 @@ func TestSelect_JavaScript(t *testing.T) {
 		d.wantRows(t, declarations+" from Orders as o where id() = 'orders/1' "+rest,
 			`{"p":"x","min":5,"unused":1,"c":"companies/1","ps":["products/1",null,"products/2"]}`, want)
 	}
-	// Plain fields take the fast path and everything else runs in the engine. A missing value is
-	// null in both.
+	// An object whose values are all plain paths, such as o.ShipTo.City, takes a fast path without
+	// the script engine (see planPlainObject). The second object runs in the engine, because length
+	// may be the JavaScript property. A missing value is null either way.
 	wantRow("select { Company: o.Company, 'a b': o.ShipTo.City, Gone: o.Gone.At.All, Lines: o.Lines.Product }",
 		`{"Company":"companies/1","a b":"London","Gone":null,"Lines":null}`)
 	wantRow("select { Company: o.Company, Gone: o.Gone.At.All, Big: o.Big, n: o.Lines.length }",
@@ -86,7 +87,9 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 	wantError("from Orders as o select { x: (() => { for (;;); })() }", "script stopped: over the limit on steps")
 }
 
-// One row may take many steps as long as not all rows do, and no script may run forever.
+// The script of one row may take many steps as long as not all rows do, and no script may run
+// forever. Steps are the script engine's measure of work: it counts loop tests, backward branches
+// and calls (see script.Limits).
 //
 // The query has three rows. Their shared budget is about a million steps: stepCreditRuns times the
 // limit of 10,000 for one run. That is enough for 200,000 iterations in one row. With 400,000

@@ -111,8 +111,8 @@ func (v compareExchangeValues) CompareExchange(key string) (jsondoc.Doc, bool, e
 	return doc, true, err
 }
 
-// State returns the number of keys, so it changes when a test adds a key, but not when a test
-// overwrites a value.
+// State is meant to return a number that changes whenever a value changes. The fake returns the
+// number of keys, which changes when a test adds a key, but not when a test overwrites a value.
 func (v compareExchangeValues) State() (uint64, error) { return uint64(len(v)), nil }
 
 // withoutMetadata returns a row without its @metadata property.
@@ -231,6 +231,9 @@ func TestSelect_RejectsInvalidClauses(t *testing.T) {
 	wantError("from Orders select $p", "line 1, column 20: parameter $p has no value")
 }
 
+// Result.Total counts the rows that remain after filter and select distinct, on all pages.
+// Result.Scanned counts the documents that the filter tested, and is 0 for a query with neither
+// filter nor filter_limit. wantCounts takes the two numbers in this order.
 func TestRun_TotalCountsFilteredRows(t *testing.T) {
 	d := newShopDatabase(t)
 	wantCounts := func(text string, total, scanned int64) {

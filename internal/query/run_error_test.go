@@ -93,6 +93,8 @@ func (d *testDatabase) runUntilError(p *query.Plan) (step string, err error) {
 	return step, err
 }
 
+// "order by id() desc" sorts the IDs in memory, and fails if there are too many. The first argument
+// of checkLimit is the largest number of IDs that may be sorted; it is not the limit clause of RQL.
 func TestRows_LimitsInMemorySort(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)

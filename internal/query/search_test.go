@@ -113,6 +113,7 @@ func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page quer
 	return d.run(t, p, page, visit)
 }
 
+// runPlan is like queryEach for a query that is already planned.
 func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, visit func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	err := d.indexEnv.View(func(tx *storage.ReadTx) error {
@@ -231,7 +232,8 @@ func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
 }
 
 // The explanation of a row is an array of strings. The first string starts with the row's score,
-// and each further string with the score of one matching clause. The scores of the clauses add up
+// and each further string with the score of one matching clause. Here the clauses are the three
+// operands of "or"; the "and" in the second operand is not split. The scores of the clauses add up
 // to the row's score, so the test expects a sum of 0 after negating the first number.
 func TestRun_ExplainsScores(t *testing.T) {
 	d := newIndexedDatabase(t)
@@ -288,6 +290,7 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 	}
 }
 
+// The first argument of check lists the expected documents in order, by their one-letter IDs.
 func TestRun_MoreLikeThisAndLucenePhrases(t *testing.T) {
 	d := newIndexedDatabase(t)
 	d.write(t, "a", `{"body":"cats and dogs chase cats"}`)

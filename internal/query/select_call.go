@@ -9,7 +9,7 @@ import (
 
 func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst, f, 'g', -1, 64) }
 
-// documentID is the column id(). Its value selects the document, like field.loadNumber.
+// documentID is the column id(). The integer selects the document, like field.loadNumber.
 type documentID int
 
 func (loadNumber documentID) append(dst []byte, p *projector) ([]byte, bool, error) {

@@ -48,7 +48,7 @@ func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 			f.loadNumber = i + 1
 		}
 	}
-	// in JavaScript, strings and arrays have a length property too
+	// Leave "length" to the script engine: in JavaScript, strings and arrays have it too.
 	return f, f.loadNumber >= 0 && !slices.Contains(f.names, "length")
 }
 

@@ -10,7 +10,8 @@ import (
 
 // drawJSON draws a JSON value. Its objects have the fields a and b, and also length and toString,
 // which are built-in properties in JavaScript. Kinds 0 to 6 are scalars, 7 and 9 are objects, and 8
-// is an array. At depth 0, only kinds up to 7 are drawn, which makes further nesting less likely.
+// is an array. depth decreases by one with each level of nesting. At the level where it reaches 0,
+// only kinds up to 7 are drawn, which makes further nesting less likely.
 func drawJSON(t *rapid.T, depth int) string {
 	kindMax := 9
 	if depth == 0 {

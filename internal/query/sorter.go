@@ -35,8 +35,8 @@ func (e *SorterCodeError) Unwrap() error { return e.Cause }
 
 func (e *SorterCodeError) Error() string { return fmt.Sprintf("sorter %q: %v", e.Name, e.Cause) }
 
-// csharpClassPattern recognizes the C# classes that clients written for other servers send as
-// sorters. In JavaScript, no colon follows a class name.
+// csharpClassPattern recognizes a sorter that is a C# class, as RavenDB's clients send it. In
+// JavaScript, no colon follows a class name.
 var csharpClassPattern = regexp.MustCompile(`\bclass\s+\w+\s*:`)
 
 const sorterHint = "a sorter is a JavaScript function that turns a field value into a sort key, such as size => ['s', 'm', 'l'].indexOf(size)"

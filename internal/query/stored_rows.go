@@ -45,8 +45,8 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 	return dst, r.collectProjectedIncludes(dst[start:])
 }
 
-// storedRowFields returns the fields that entries of the index can have: Index.Fields, in the order
-// of the definition or, if that is nil, all fields that the index contains.
+// storedRowFields returns the fields that entries of the index can have. These are Index.Fields, in
+// the order of the definition. If Index.Fields is nil, they are all fields in the index.
 func (r *Result) storedRowFields() ([]string, error) {
 	if r.storedRowNames != nil {
 		return r.storedRowNames, nil

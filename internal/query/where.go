@@ -120,7 +120,7 @@ func (t *translator) equalQuery(field string, v jsondoc.Value) inverted.Query {
 	return inverted.None{} // an ID is always a string
 }
 
-// notEqualQuery returns a query for rows that have the field but do not match the query equal.
+// notEqualQuery negates a result of equalQuery. To match, a row must also have the field.
 func notEqualQuery(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}

@@ -16,8 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// saveX writes document x in a cluster-wide transaction. seenVector is the change vector that the
-// session loaded, or "" if it found no document. An empty body deletes the document.
+// saveX writes document x in a cluster-wide transaction, as a client does after it has loaded x.
+// seenVector is the change vector that the client loaded, or "" if it found no document. An empty
+// body deletes the document.
 func saveX(t *testing.T, s *server.Server, seenVector, body string) error {
 	t.Helper()
 	w := values.DocumentWrite{ID: "x"}
@@ -28,10 +29,11 @@ func saveX(t *testing.T, s *server.Server, seenVector, body string) error {
 	return err
 }
 
-// Older versions restored databases without their atomic guards. A restored database can therefore
-// have a document without a guard, whose change vector names a cluster-wide transaction of the
-// original database: here, the one at Raft index 9000 under originalID. Conflicts on such a
-// document must still be detected.
+// An atomic guard is a compare-exchange value that records which cluster-wide transaction last
+// wrote a document. Older versions restored databases without their atomic guards. A restored
+// database can therefore have a document without a guard, whose change vector names a cluster-wide
+// transaction of the original database: here, the one at Raft index 9000 under originalID.
+// Conflicts on such a document must still be detected.
 func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"
@@ -76,8 +78,10 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	}
 }
 
-// ApplyPending normally removes an applied transaction from the cluster's storage. The first call
-// keeps it because of the hold, and the second, after the hold is released, removes it.
+// ApplyPending normally removes an applied transaction from the cluster's storage. A backup calls
+// HoldTransactions to make the cluster retain the transactions; they are still applied. The first
+// call of ApplyPending therefore keeps the transaction, and the second, after the hold is released,
+// removes it.
 func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))

@@ -31,7 +31,8 @@ func (s *Server) AuditLog() *audit.Log { return s.audit }
 
 // openAudit opens the audit log, if the node has one. Only a secured node stores anchors of the log
 // (see audit.Anchor) in the cluster state. An anchor is a security record, and a cluster whose
-// state has any such record counts as secured (see state.State.Secured).
+// state has any such record counts as secured (see state.State.Secured). An anchor from an
+// unsecured node would therefore wrongly mark its cluster as secured.
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{

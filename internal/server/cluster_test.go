@@ -264,9 +264,10 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	})
 }
 
-// A member that was downgraded before it learned of the new cluster version has nothing in its own
-// log that would stop it, so the other nodes must refuse it. The test stands in for the older build
-// with a bare transport that has the identity of node C, but reports no NewestVersion.
+// A node of the cluster that was downgraded before it learned of the new cluster version has
+// nothing in its own Raft log that would stop it, so the other nodes must refuse it. The test
+// simulates the older build with a bare transport that has the identity of node C, but does not
+// report the newest cluster version that it knows (NewestVersion).
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

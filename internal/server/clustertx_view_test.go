@@ -40,7 +40,7 @@ func commitXY(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 }
 
 // replicateX writes only x, as replication does when it delivers part of the cluster-wide
-// transaction at index.
+// transaction with the given Raft index.
 func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index uint64, body json.RawMessage) error {
 	d, _ := s.Cluster().State().Database("db")
 	clusterTx := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
@@ -56,9 +56,10 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 }
 
 // withReplicationAhead runs request while the database has only part of a cluster-wide transaction.
-// It holds the database's write queue until the request has read its atomic guards and is waiting
-// to apply an earlier transaction. It then commits another transaction that writes body to x and y,
-// and writes only x to the database, as replication might.
+// It blocks the database's write queue, by staying inside a write of its own, until the request has
+// read the atomic guards of its documents and is waiting to apply an earlier transaction. It then
+// commits another transaction that writes body to x and y, and writes only x to the database, as
+// replication might.
 func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))

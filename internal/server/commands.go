@@ -122,8 +122,9 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 // Cluster.OperationTimeoutInSec. Reaching the limit is not an error. pending lists the tags of the
 // nodes that still have a replica, which they will remove later.
 //
-// A *DatabaseEraseError means that some files on this node could not be removed. An error from
-// membership.Service.CheckLastMember means that nothing was deleted.
+// A *DatabaseEraseError means that some files on this node could not be removed. If deleting the
+// replicas on cmd.FromNodes would leave a database with only replicas that are not members,
+// DeleteDatabases deletes nothing and returns the error of membership.Service.CheckLastMember.
 func (s *Server) DeleteDatabases(
 	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
 ) (result cluster.Result, pending []string, err error) {
@@ -247,7 +248,8 @@ func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	return err
 }
 
-// awaitReplicaMap waits for a replicaMap that reflects the cluster state at index or later.
+// awaitReplicaMap waits for a replicaMap that reflects the cluster state at the given Raft index or
+// a later one.
 func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
 		m := s.replicas.Load()

@@ -72,6 +72,8 @@ func (c *pausedCompaction) finish() error {
 	return c.err
 }
 
+// The expected statuses in this file are in the notation of formatStatuses: + marks a loaded
+// database, - a disabled one, and ! one that returns an error, as it does during a compaction.
 func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New()))

@@ -59,9 +59,9 @@ func (r *localReplica) applyRecord(s *Server) {
 	defer r.configMu.Unlock()
 	record, store := r.Latest(), r.DB.Store()
 	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
-	// An invalid property is only logged. The cluster stores any record (see package dbrecord), so
-	// such a property may have been stored by another version of the server, or as part of a whole
-	// record that was not validated.
+	// An invalid property is only logged. The cluster stores records without validating them (see
+	// package dbrecord), so such a property may have been stored by another version of the server,
+	// or as part of a whole record that was not validated before it was proposed.
 	if policies, err := parseRevisionPolicies(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
 	} else {

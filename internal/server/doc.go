@@ -22,6 +22,18 @@
 // backups, ongoing and monitor. services.go creates the services and gives them access to the parts
 // of the server that they need. See ADR 0113.
 //
+// The package uses these terms:
+//   - The record of a database (state.Database) is its entry in the cluster state: its settings,
+//     its index and task definitions, and its topology, which lists the nodes that have a replica.
+//   - The index of a cluster state is the Raft index of the last log entry that it includes.
+//   - The cluster version (state.State.ClusterVersion) determines which commands and formats the
+//     nodes may use. It is raised only when every node runs a build that knows the new version.
+//   - The observer (package observer) runs on the leader, and decides which replicas are members of
+//     their database groups.
+//   - The links of a replica (replication.Set) replicate it with the other replicas and with other
+//     clusters.
+//   - A node is secured if it has an address with TLS.
+//
 // On disk (layout.go), DataDir/lock excludes other servers, DataDir/System holds the Raft log and
 // the cluster state, and DataDir/Databases/<name> holds a database.
 //

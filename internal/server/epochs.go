@@ -11,8 +11,9 @@ import (
 
 // epochOptions returns the options with which the replica protects itself against a rollback of its
 // files, that is, their replacement by an older copy. Unless the replica can rule out a rollback,
-// it starts a new epoch. It cannot rule one out if the database has an ETL task, because the
-// destination of that task stores its own position in the replica's changes. See ADR 0106.
+// it starts a new epoch. It cannot rule one out if the database has an ETL task: the destination of
+// that task stores its own position in the replica's changes, and cannot be asked whether that
+// position is ahead of the files. See ADR 0106.
 func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.supportsClusterVersion(state.DurabilityVersion) },

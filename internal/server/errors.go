@@ -68,7 +68,8 @@ func (e *DataDirInUseError) Error() string {
 }
 
 // InMemoryError reports an operation on the files of a database that is kept in memory. Its message
-// ends with the phrase by which clients recognize this error.
+// ends with the words that RavenDB uses in this situation, about a failed cast, because RavenDB's
+// clients recognize the error by them.
 type InMemoryError struct{ Name string }
 
 func (e *InMemoryError) Kind() fault.Kind { return fault.Invalid }

@@ -45,7 +45,8 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	}
 	db, err := r.openDatabase(ctx, s)
 	if err != nil {
-		// The failure is permanent, and may be the reason why the replica is being deleted.
+		// An error of any kind but Unavailable is permanent. It may be the very reason why the
+		// replica is being deleted, so it must not block the deletion.
 		if fault.Of(err) != fault.Unavailable {
 			r.unreadable = true
 			s.log.Warn("failed to open replica for handover, deleting it without handing over its writes", "db", r.Record.Name, "err", err)

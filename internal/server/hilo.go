@@ -20,9 +20,11 @@ const (
 	hiLoTagLetters = 8
 )
 
-// HiLoTag returns the suffix for the IDs of the next HiLo range of a database. The caller must
-// allocate the range after this call. Like Server.Database, HiLoTag waits while the database is
-// being opened, and returns an error if the database is not on this node.
+// HiLoTag returns the suffix for the IDs of the next HiLo range of a database. A HiLo range is a
+// block of numbers that a client reserves in order to generate document IDs by itself; in the ID
+// orders/17-A, the suffix is A. The caller must allocate the range after this call. Like
+// Server.Database, HiLoTag waits while the database is being opened, and returns an error if the
+// database is not on this node.
 //
 // The suffix is normally the node's tag. However, a replica cannot detect whether its files were
 // replaced by older ones. Older files lack the latest ranges that were issued under that tag, so

@@ -15,8 +15,9 @@ import (
 )
 
 // Three documents are written between the second and the third sample, and a worker acknowledges
-// two of them before the fifth. The expected samples of the subscription are pairs of the number of
-// delivered documents and the lag.
+// two of them before the fifth. The arguments of wantEtags are the last etag of the database in
+// each sample. The expected samples of the subscription are pairs of the number of delivered
+// documents and the lag, which is the number of documents still to process.
 func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -19,8 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// queryAutoIndex finds or creates the auto-index for the given fields of a collection, waits until
-// it is up to date, and reads from it.
+// queryAutoIndex uses an auto-index as a query does. It finds or creates the auto-index for the
+// given fields of a collection, waits until it is up to date, and opens and closes a snapshot of
+// it.
 func queryAutoIndex(t *testing.T, s *server.Server, db *database.DB, collection string, paths ...string) {
 	t.Helper()
 	requirements := index.Requirements{Collection: collection}
@@ -80,7 +81,9 @@ func TestServer_RemovesSupersededAutoIndexes(t *testing.T) {
 }
 
 // The indexes of an encrypted database reveal nothing about its documents, either in the contents
-// or in the names of their files, and they are reopened with the database.
+// or in the names of their files, and they are reopened with the database. The test also searches
+// the files for the first 12 bytes of plaintextMarker, so that it would find a part of the value
+// too.
 func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

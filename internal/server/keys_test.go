@@ -91,6 +91,9 @@ func wantNotOnDisk(t testing.TB, disk *memfs.FS, secrets ...[]byte) {
 	}
 }
 
+// An encrypted database is created, reopened after a restart, disabled, enabled and deleted
+// together with its key. Expected statuses in this file are in the notation of formatStatuses: +
+// marks a loaded database, and ! one that returns an error.
 func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

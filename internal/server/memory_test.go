@@ -159,8 +159,8 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 	}
 }
 
-// The server's replicaMap has two entries for Shop, whose name is not in lower case, and one for
-// lower. Each database must be listed once.
+// The server's replicaMap has two entries for the database "Shop", whose name is not in lower case,
+// and one for the database "lower". Each database must be listed once.
 func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
 	s := mustOpen(t, testOptions(memfs.New()))
 	mustCreate(t, s, "Shop")

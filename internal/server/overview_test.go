@@ -17,6 +17,7 @@ import (
 )
 
 // A node reports a full disk as a problem, and clears the problem when there is space again.
+// NodeOverview.Record is the node's latest health report, not a database record.
 func TestClusterOverview_ReportsAndClearsFullDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

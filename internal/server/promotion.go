@@ -20,10 +20,10 @@ import (
 
 // A replica that is not a member of its group, because it is new (a promotable) or has fallen
 // behind (a rehab), determines by itself whether it has caught up. It fetches the current position
-// of its mentor, and waits until first its data and then its indexes have reached that position. If
-// that takes less than catchUpLagMax, it reports this to the leader, whose observer promotes it.
-// The replica therefore never has to be exactly equal to its mentor, which might never happen under
-// continuous writes.
+// of its mentor, a change vector that covers all writes that the mentor has, and waits until first
+// its data and then its indexes have reached that position. If that takes less than catchUpLagMax,
+// it reports this to the leader, whose observer promotes it. The replica therefore never has to be
+// exactly equal to its mentor, which might never happen under continuous writes.
 
 const (
 	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
@@ -110,7 +110,8 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 		p = *prev
 	}
 	r.recordProgress(s, p)
-	// After this wait, the database has all indexes that the record defines.
+	// record.Etag is the Raft index of the record's last change. Once this node has acted on that
+	// change, the database has all query indexes that the record defines.
 	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
 		return err
 	}
@@ -211,7 +212,7 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 }
 
 // promoteWithoutObserver proposes to make this node's promotable a member. It is called when the
-// replica has received all changes of another replica, from, and acts only if that replica is a
+// replica has received all changes of sender, which is another replica. It acts only if sender is a
 // member and the cluster version predates the observer.
 func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {

@@ -32,8 +32,8 @@ func (s *Server) reconcile(ctx context.Context) {
 // has ended.
 //
 // A new state in which tasks have only saved their progress is no reason to reconcile; awaitTrigger
-// publishes its index and keeps waiting. It also uses the ticks of retry to shrink the memory for
-// decrypted pages.
+// only publishes the Raft index of that state (see advanceIndex) and keeps waiting. On each tick of
+// the retry timer, it also shrinks the memory for decrypted pages.
 func (s *Server) awaitTrigger(
 	ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time,
 ) (*offlineWork, bool) {
@@ -62,8 +62,9 @@ func (s *Server) awaitTrigger(
 	}
 }
 
-// advanceIndex republishes the current replicaMap with a later index. It is used for states in
-// which only the progress of tasks has changed, which no localReplica depends on.
+// advanceIndex republishes the current replicaMap with a later Raft index, so that callers that
+// wait for that index can continue. It is used for states in which only the saved progress of tasks
+// has changed, which no localReplica depends on.
 func (s *Server) advanceIndex(index uint64) {
 	prev := s.replicas.Load()
 	s.replicas.Store(&replicaMap{index: index, byName: prev.byName, dropped: prev.dropped, superseded: make(chan struct{})})
@@ -71,9 +72,9 @@ func (s *Server) advanceIndex(index uint64) {
 }
 
 // applyState publishes the replicaMap for the cluster state st. It starts a localReplica for each
-// database whose desired state has changed, and one for work, which may be nil. The other
-// localReplicas get their new records. From then on callers see the databases as st describes them,
-// while the databases that are no longer needed are closed in the background.
+// database whose desired state has changed, and one for the given offline work, unless that is nil.
+// The other localReplicas get their new records. From then on callers see the databases as st
+// describes them, while the databases that are no longer needed are closed in the background.
 //
 // The empty replicaMap that Open publishes has a nil byName. That identifies the first call, whose
 // replicas were already on this node when the server started (see localReplica.existed).

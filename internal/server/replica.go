@@ -68,7 +68,9 @@ type localReplica struct {
 
 	initialSync initialSync
 
-	consumedEtag atomic.Int64 // see loadConsumedEtag
+	// consumedEtag is the highest etag of this replica that a subscription had saved as processed
+	// when the database was opened; see loadConsumedEtag.
+	consumedEtag atomic.Int64
 
 	// existed is true if the replica was on this node when the server started, or an earlier
 	// localReplica has opened it. Otherwise the replica is new, and its files cannot have been
@@ -297,9 +299,9 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		return database.Options{}, err
 	}
 	c, err := s.config.ForDatabase(record.Settings)
-	// The cluster stores any record (see package dbrecord), so a whole record that was not
-	// validated may have brought invalid settings with it. That must not prevent the database from
-	// opening.
+	// The cluster stores records without validating them (see package dbrecord), so a whole record
+	// that was not validated before it was proposed may have brought invalid settings with it. That
+	// must not prevent the database from opening.
 	if err != nil {
 		s.log.Warn("invalid database settings ignored", "db", record.Name, "err", err)
 	}
@@ -331,9 +333,11 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 	}, nil
 }
 
-// remove deletes this node's replica. It hands over the writes that other replicas lack, durably
-// erases the files if the record requests a hard delete, and proposes ConfirmDeletion, retrying
-// while the cluster is unavailable. It is safe to repeat after a crash at any point.
+// remove deletes this node's replica. It first hands over the writes that other replicas lack. If
+// the record requests a hard delete, it durably erases the files. Otherwise it moves them aside if
+// other nodes keep the database, and leaves them in place if not. Finally it proposes
+// ConfirmDeletion, retrying while the cluster is unavailable. It is safe to repeat after a crash at
+// any point.
 func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	if err := r.handOver(ctx, s); err != nil {
 		return err

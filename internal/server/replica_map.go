@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// replicaMap holds the local replicas of this node at one index of the cluster's state. The map is
-// immutable, but the replicas in it keep changing.
+// replicaMap holds the local replicas of this node for the cluster state at one Raft index. The map
+// is immutable, but the replicas in it keep changing.
 type replicaMap struct {
 	index uint64 // Raft index of the cluster state
 	// byName holds each replica both under the name with which its database was created and under

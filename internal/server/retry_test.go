@@ -53,7 +53,8 @@ func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 }
 
 // A database for which the disk has no space is refused immediately, and does not appear when space
-// becomes available.
+// becomes available. The test leaves 16 KiB free, which is less than a new database needs, and
+// later removes the limit by setting it to 0.
 func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

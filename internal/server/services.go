@@ -41,7 +41,8 @@ func (s *Server) Ongoing() *ongoing.Service { return s.ongoing }
 // Monitor returns the service that reports the health of the node and the cluster.
 func (s *Server) Monitor() *monitor.Service { return s.monitor }
 
-// newServices creates the services. The cluster, the event log and security must be open.
+// newServices creates the services. s.cluster, s.events and, on a secured node, s.security must
+// already be open.
 func (s *Server) newServices(o Options) {
 	node := serviceNode{s}
 	// Local backup targets are on the real disk even if the databases are in memory, and a slow
@@ -113,12 +114,13 @@ func (s *Server) newServices(o Options) {
 	close(s.servicesReady)
 }
 
-// peerServices returns the handlers for connections from other nodes, apart from the cluster's own,
-// by the name that the other node dials.
+// peerServices returns the handlers for connections from other nodes, by the name that the other
+// node dials. Each is a transport.Service, which is not the same as the services that newServices
+// creates. The handlers of package cluster itself are not included.
 //
-// A node that runs on a copy of a member's data directory is normally refused. FromCopies and
-// ToCopies make an exception, so that such a node can still hand over its writes: this node accepts
-// its changes, and fetches the content of its attachments.
+// A node that runs on a copy of another cluster node's data directory is normally refused.
+// FromCopies and ToCopies make an exception, so that such a node can still hand over its writes:
+// this node accepts its changes, and fetches the content of its attachments.
 func (s *Server) peerServices() map[string]transport.Service {
 	// The cluster accepts connections before newServices has created s.membership and the other
 	// services. whenReady delays a handler that uses them until they exist.

@@ -12,7 +12,8 @@ import (
 // BenchmarkAcknowledge measures a batch of one document, from Next to the confirmation of its Ack.
 // Each active subscription has one worker, and an idle subscription has none. The benchmark also
 // shows that idle subscriptions and other databases add little to the cost. The disk is in memory,
-// so that the result reflects CPU time.
+// so that the result reflects CPU time. The metric entries/ack is the number of Raft log entries
+// per acknowledgment.
 func BenchmarkAcknowledge(b *testing.B) {
 	for _, c := range []struct{ active, idle, databases int }{{1, 0, 1}, {1, 1000, 1}, {1, 0, 50}, {200, 0, 1}, {200, 1000, 1}} {
 		b.Run(fmt.Sprintf("active=%d/idle=%d/databases=%d", c.active, c.idle, c.databases), func(b *testing.B) {

@@ -88,9 +88,11 @@ func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 
 // TaskChange describes an operator's change to a task. A zero field leaves that property unchanged.
 type TaskChange struct {
-	Paused      *bool
-	Assign      *state.Assignment
-	RestartFrom string // job.Beginning, or a position
+	Paused *bool
+	Assign *state.Assignment
+	// RestartFrom restarts the task from this starting point in its input: job.Beginning, or a
+	// position. See job.Set.ProgressForRestart.
+	RestartFrom string
 }
 
 // ChangeTask commits a change to a task. It returns the errors of Database, Task and Propose, or a

@@ -38,9 +38,9 @@ type clusterSession struct {
 	read        map[string]string // document bodies by ID; "" for a missing document
 }
 
-// loadSession loads documents as a cluster-wide session does. It first reads their atomic guards
-// from the cluster state, and then reads the documents from a database that has caught up with
-// those guards.
+// loadSession loads documents as a cluster-wide session does. It first reads their atomic guards,
+// the compare-exchange values that record which cluster-wide transaction last wrote each document.
+// It then reads the documents from a database that has caught up with those guards.
 func loadSession(ctx context.Context, s *server.Server, ids ...string) (*clusterSession, error) {
 	sess := &clusterSession{server: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
@@ -225,7 +225,9 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	t.Helper()
 	const steps = 5
 	// runWorkload returns the number of acknowledged writes. Step i has two: a cluster-wide
-	// transaction that puts a, b and c, and then an ordinary write to c.
+	// transaction that puts a, b and c, and then an ordinary write to c. Step 3 also calls
+	// ApplyPending, which removes the applied transactions from the cluster's storage, so that the
+	// power is cut during that removal too.
 	runWorkload := func(fs vfs.FS) (acked int) {
 		s, err := server.Open(testOptions(fs, settings...))
 		if err != nil {
@@ -364,7 +366,7 @@ func checkAppliedAfterReopen(t *testing.T, s *server.Server) {
 	}
 
 	// A transaction that no request waits for is applied by ApplyPending, or by a caller that knows
-	// its index.
+	// its Raft index.
 	for i, apply := range []func(index uint64){
 		func(uint64) { s.ClusterTx().ApplyPending(t.Context()) },
 		func(index uint64) {

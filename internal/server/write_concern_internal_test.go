@@ -9,7 +9,8 @@ import (
 )
 
 // The quorum is computed for node A. "1 of [B C]" means that one of the nodes B and C must confirm
-// a write, in addition to A itself.
+// a write, in addition to A itself. In the case with Moves, B takes over the replica of A, and in
+// the case with Replacements, D replaces C. Neither B nor D then enlarges the group.
 func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 	t.Parallel()
 	wantQuorum := func(concern string, group state.Topology, want string) {

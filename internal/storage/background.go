@@ -18,8 +18,9 @@ type background struct {
 	wg       sync.WaitGroup
 
 	// Notification channels. Each has a capacity of one, so repeated notifications coalesce.
+	// flushCh requests a flush at full speed.
 	flushCh, syncCh, journalCh chan struct{}
-	flushDueCh                 chan struct{} // requests a paced flush (pace.go); flushCh, one at full speed
+	flushDueCh                 chan struct{} // requests a paced (slowed) flush; see pace.go
 	hurryCh                    chan struct{} // interrupts the pause of a paced flush
 
 	lastWarning atomic.Int64 // time of the last warnWillRetry message, in Unix nanoseconds
@@ -39,7 +40,6 @@ func (e *Env) startBackground() {
 	b.wg.Go(e.runPreparer)
 }
 
-// stop stops the goroutines and waits for them to exit.
 func (b *background) stop() {
 	if b.quit == nil {
 		return
@@ -67,7 +67,8 @@ func (e *Env) wakeAfterCommit(snap *snapshot) {
 	}
 }
 
-// isFlushDue reports whether the unflushed pages of snap, or its unflushed log, exceed their limit.
+// isFlushDue reports whether the unflushed pages of snap exceed Options.FlushAboveBytes, or the
+// journal records since the last flush exceed half of Options.SyncAboveBytes.
 func (e *Env) isFlushDue(snap *snapshot) bool {
 	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
 }

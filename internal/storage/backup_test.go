@@ -28,12 +28,12 @@ type backupFixture struct {
 	workload *storagetest.Workload
 	// digests holds the expected digest of the contents after each transaction.
 	digests               map[storage.TxID]uint64
-	noCommitsDuringExport bool // if set, nothing is committed between an export's reads
+	noCommitsDuringExport bool // if set, readExport makes no commits between its reads
 
 	pages   []exportedPages // pages of all exports in the chain, oldest export first
 	header  []byte
 	start   storage.LogPoint // start of the last export
-	shipped storage.LogPoint // the last record in log
+	shipped storage.LogPoint // the last record that the backup has, or start if it has none
 	log     [][]byte         // the records after start
 }
 
@@ -107,8 +107,9 @@ func (b *backupFixture) export() {
 	b.readExport(x)
 }
 
-// readExport adds the pages of x to the chain, replaces the saved header and log with the header
-// and tail of x, and places a hold on the log after that tail.
+// readExport adds the pages of x to the chain. It replaces the saved header with the header of x,
+// and the saved log with the tail of x: the records committed between the start of the export and
+// the end of its pages. It then places a LogHold on the log after that tail.
 func (b *backupFixture) readExport(x *storage.Export) {
 	b.t.Helper()
 	for {

@@ -108,8 +108,8 @@ func BenchmarkCommit(b *testing.B) {
 }
 
 // BenchmarkCommit_Recorded measures the cost of I/O metering. A metered and an unmetered
-// environment commit alternately, so that background load affects both equally. Compare the
-// medians.
+// environment commit alternately, so that background load affects both equally. Compare the median
+// commit times: recorded-ns is with metering, and unrecorded-ns without.
 func BenchmarkCommit_Recorded(b *testing.B) {
 	for _, batch := range []int{1, 64} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {

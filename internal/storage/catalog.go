@@ -20,7 +20,6 @@ const (
 	kindSections structureKind = 3
 )
 
-// String returns the kind in lower-case words.
 func (k structureKind) String() string {
 	switch k {
 	case kindTree:
@@ -44,7 +43,6 @@ type structureState struct {
 
 const errBadCatalogValue = corruption("the catalog has a value that makes no sense")
 
-// decodeStructure decodes a catalog value.
 func decodeStructure(value []byte) (s structureState, err error) {
 	if len(value) == 0 {
 		return s, errBadCatalogValue

@@ -10,9 +10,9 @@ const (
 	cachedMissingMax    = 8
 )
 
-// catalogCache caches the catalog lookups of one snapshot. Reading a row needs two, for the index
-// and for the section set, which would otherwise cost a fifth of a point read. Each slot is written
-// once and is immutable afterwards, so readers need no lock.
+// catalogCache caches the catalog lookups of one snapshot. Reading a row needs two, for the tree of
+// its table's keys and for the section set, which would otherwise cost a fifth of a point read.
+// Each slot is written once and is immutable afterwards, so readers need no lock.
 type catalogCache struct {
 	structures [cachedStructuresMax]cachedStructure
 	missing    [cachedMissingMax]cachedName

@@ -73,7 +73,7 @@ func TestRead_AllocatesNothingOnceWarm(t *testing.T) {
 		}
 		tx.Close()
 	})
-	if allocs >= 1 { // a GC between two runs may empty the transaction pool
+	if allocs >= 1 { // an average, which tolerates a rare allocation after a GC empties the transaction pool
 		t.Errorf("a read allocates %v times, want none", allocs)
 	}
 }

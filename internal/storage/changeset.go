@@ -15,7 +15,7 @@ import (
 // A changeSet holds the changes of one transaction until it commits or rolls back.
 type changeSet struct {
 	dirty   []*buffer  // page versions in creation order, including versions freed since
-	freed   []freedRun // runs of the base snapshot that the transaction freed
+	freed   []freedRun // page ranges from before the transaction that it has freed
 	bytes   int64      // total size of dirty
 	payload []byte     // payload of the journal record, valid once encoded is set
 	encoded bool

@@ -35,7 +35,7 @@ func (p Problem) Unwrap() error { return p.Err }
 // Check reads all used pages of the data file, and needs one bit of memory per page.
 func Check(tx Tx) iter.Seq[Problem] { return checkPages(tx, tx.verifyingPages()) }
 
-// checkPages is like Check, but reads through pages, which must verify each page on every access.
+// checkPages is like Check, but gets pages from reader, which must verify them on every access.
 func checkPages(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
 		if err := tx.updateCatalog(); err != nil {
@@ -49,7 +49,6 @@ func checkPages(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	}
 }
 
-// checker holds the state of one run of Check.
 type checker struct {
 	tx            Tx
 	pages         btree.Reader // verifies each page on every access

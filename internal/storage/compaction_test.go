@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// treeParts returns the parts for the two self-contained trees that these tests use.
+// treeParts returns the storage.Part values with which storage.Copy copies the two trees of these
+// tests. Neither tree refers to the other, so each is a part by itself.
 func treeParts() []storage.Part {
 	return []storage.Part{storage.TreePart("tree"), storage.FixedTreePart("fixed")}
 }
@@ -90,7 +91,8 @@ func requireFound(found bool, err error) error {
 	return err
 }
 
-// smallBatchOptions returns options under which even a small copy takes many transactions.
+// smallBatchOptions returns options under which even a small copy takes many transactions. Each
+// transaction of storage.Copy writes a fixed fraction of MaxUnflushedBytes, which is 64 KiB here.
 func smallBatchOptions(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
@@ -240,6 +242,8 @@ func TestCompaction_MovesFilesOnlyWhileMarkerIsDurable(t *testing.T) {
 	}
 }
 
+// Every structure of the source needs a storage.Part of the right kind. A part for a structure that
+// does not exist is allowed.
 func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 10, 1)

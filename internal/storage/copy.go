@@ -48,7 +48,7 @@ func (tx *WriteTx) changedBytes() int64 { return tx.w.tableBytes - tx.w.base.tab
 
 // CopyProgress describes the progress of a copy.
 type CopyProgress struct {
-	Structure      string // first name of the part being copied
+	Structure      string // name of the first structure of the part being copied
 	Entries, Total uint64 // entries copied so far and in total, over all parts
 	Bytes          int64  // size of the copy's pages so far
 }
@@ -87,11 +87,10 @@ func Copy(from, to *Env, parts []Part) iter.Seq2[CopyProgress, error] {
 	}
 }
 
-// copier holds the state of one run of Copy.
 type copier struct {
 	from, to *Env
 	parts    []Part // after plan: the parts that have a structure in the source
-	tx       TxID   // the source's transaction when the copy started
+	tx       TxID   // ID of the source's last commit when the copy started
 	unsynced int64  // bytes committed since the last sync of the copy
 	progress CopyProgress
 }
@@ -162,7 +161,6 @@ func allStructures(tx Tx, err *error) iter.Seq2[string, structureState] {
 	}
 }
 
-// copyBatch copies and commits one batch of p.
 func (c *copier) copyBatch(p Part) (done bool, err error) {
 	c.progress.Structure = p.Names()[0]
 	from, err := c.from.Read()

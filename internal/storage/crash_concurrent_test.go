@@ -15,8 +15,8 @@ import (
 )
 
 // TestCommit_SurvivesPowerCutDuringFlushAndSync cuts the power while the background goroutines run.
-// The file operations of commits, flushes and syncs then interleave in ways that a recorded run
-// never produces.
+// The file operations of commits, flushes and syncs then interleave in ways that
+// TestCommit_SurvivesPowerCut, which runs them in one goroutine, never produces.
 func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 400
@@ -32,7 +32,10 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	must(t, err)
 
 	w := storagetest.NewWorkload(77)
-	digests := []uint64{w.Digest()} // appended to before acked is raised; read only while no commit runs
+	// digests[n] is the state after n commits, and acked is the number of confirmed commits.
+	// commitUntil appends a digest before it raises acked. digests is read only while no commit
+	// runs.
+	digests := []uint64{w.Digest()}
 	var acked atomic.Int64
 	var batch []crashImage
 	for i := range images {

@@ -166,7 +166,7 @@ var damageKinds = []string{"flip", "zero", "misdirect", "stray", "tear", "cut", 
 type injectedDamage struct {
 	kind        string
 	file, other string // other is the source of a stray page, or the file to exchange with
-	at, from    uint32 // offsets, taken modulo the file length
+	at, from    uint32 // offsets of the damage and of the page to copy, modulo the file length
 	bit         int
 }
 

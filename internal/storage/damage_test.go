@@ -130,8 +130,8 @@ func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 			t.Error("the failed Open modified files")
 		}
 	}
-	// With the original hash restored, the record is recognized as a current one with a corrupt
-	// version field, so Open succeeds.
+	// With the original hash restored, the record is recognized as one of the current version whose
+	// version field is corrupt. An invalid last record looks like a torn write, so Open succeeds.
 	disk.Corrupt(lastJournal, func(b []byte) []byte { b[at+8]--; return b })
 	storagetest.Open(t, disk)
 }

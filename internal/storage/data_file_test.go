@@ -26,8 +26,8 @@ func (f *hugeFile) Allocate(off, length int64) error {
 	return nil
 }
 
-// grow reserves need pages in a file of the given number of pages, on a disk with space for
-// pagesMax. It returns the new number of pages.
+// grow calls dataFile.reserve(needPages) on a file that has the given number of pages, on a disk
+// with space for pagesMax pages. It returns the file's new number of pages.
 func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 	t.Helper()
 	f := &hugeFile{bytes: pages * pageBytes, sizeMax: pagesMax * pageBytes}

@@ -6,7 +6,11 @@
 // A commit appends its changes to the write-ahead log, which is stored in journal files, and keeps
 // the new page versions in memory. Later, a flush writes these versions to the data file. A sync
 // then makes the data file durable, updates the headers, and frees the journals that recovery no
-// longer needs. An overflow run, a range of pages with one large value, is handled like one page.
+// longer needs. An overflow run, a range of pages with one large value, is handled like one page. A
+// snapshot's page table holds its unflushed versions. If the data file is encrypted or not mapped,
+// a transaction reads its pages into private copies called frames. An image is a copy of an
+// encrypted page, stored in an image file to repair a torn write. A hold (LogHold) keeps journals
+// from being freed while a backup needs them.
 //
 // Start at Open (open.go). The write path leads from Env.Update (write_tx.go) to WriteTx.Commit
 // (commit.go), and the read path from Env.View (read_tx.go) to ReadTx.Page. Flush and sync are in

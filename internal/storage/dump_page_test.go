@@ -51,7 +51,9 @@ func wantDumped(t *testing.T, pages []string, words ...string) int {
 	return 0
 }
 
-// The test dumps all pages of an intact environment, and again after it has damaged two of them.
+// The test dumps all pages of an intact environment, and again after it has damaged two of them. A
+// dump reports damage with "does not match" or "invalid", so neither may occur at first.
+//
 // wantSealField is the label of a line that depends on how pages are protected: the checksum of a
 // plain page, or the nonce of an encrypted one. wantDamageText is the expected report for a
 // modified page.

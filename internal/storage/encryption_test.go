@@ -104,6 +104,8 @@ func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
 	wantKeyError(key, otherKey(t), "not the key")
 }
 
+// otherKey returns encryption settings with a different key. storagetest.Encryption always uses the
+// same key; its seed only affects the nonces.
 func otherKey(t *testing.T) *storage.Encryption {
 	t.Helper()
 	e := storagetest.Encryption(0, 1)
@@ -190,7 +192,8 @@ func readsCorrectly(t *testing.T, disk *memfs.FS, algorithm crypt.Algorithm, wan
 	t.Helper()
 	opts := encryptedOptions(disk, algorithm)
 	opts.ReadOnly = true
-	// runs after env.Close; hundreds of leaked arenas would take half a gigabyte
+	// This runs after env.Close. Each call has its own memory for decrypted pages, and leaking that
+	// hundreds of times would take half a gigabyte.
 	defer opts.Encryption.Memory.Close()
 	env, err := storage.Open(opts)
 	if err != nil {
@@ -211,7 +214,8 @@ func readsCorrectly(t *testing.T, disk *memfs.FS, algorithm crypt.Algorithm, wan
 	return err == nil
 }
 
-// While the environment is idle, the key is sealed and no page memory is in use.
+// While the environment is idle, its derived keys are not in memory, and neither are any decrypted
+// pages.
 func TestEncrypted_WipesKeysWhenIdle(t *testing.T) {
 	opts := encryptedOptions(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)

@@ -31,8 +31,8 @@ type Env struct {
 	lastReplayedJournal uint64      // number of the last journal in which recovery found records
 
 	// writerMu is the writer lock. It is held from Write to CommitAsync or Rollback, and while a
-	// flush publishes its snapshot. Transactions reads writing and committing without it: they
-	// describe the open write transaction and the pending commit.
+	// flush publishes its snapshot. The fields writing and committing describe the open write
+	// transaction and the pending commit; Env.Transactions reads them without the lock.
 	writerMu            sync.Mutex
 	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
@@ -127,8 +127,8 @@ func (e *Env) Close() error {
 	e.initMu.Lock() // waits for a running initWritable; none can start later
 	defer e.initMu.Unlock()
 	err := e.flushAndSync()
-	// Lock before closing the chain, because a running flush could otherwise publish a snapshot,
-	// which would make the chain open again.
+	// Lock before closing e.chain, the chain of snapshots, because a running flush could otherwise
+	// publish a snapshot, which would make the chain open again.
 	e.flushMu.Lock()
 	defer e.flushMu.Unlock()
 	e.syncMu.Lock()

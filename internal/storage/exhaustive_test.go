@@ -84,6 +84,8 @@ func shortRunOptions(disk *memfs.FS) storage.Options {
 	return opts
 }
 
+// compact closes the environment, compacts it, and reopens it. The low MaxUnflushedBytes makes the
+// transactions of the copy small; see smallBatchOptions.
 func (r *shortRun) compact() {
 	must(r.t, r.env.Close())
 	var parts []storage.Part

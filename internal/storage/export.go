@@ -71,8 +71,8 @@ func (x *Export) Header() []byte {
 	return appendSignedHeader(nil, x.header, x.env.keyCache)
 }
 
-// Start returns the commit that the header describes. Its Tx is the since argument for the next
-// incremental export; see Env.DescendsFrom.
+// Start returns the commit that the header describes. The next incremental export passes the Tx of
+// that commit to Next as the argument named since; see Env.DescendsFrom.
 func (x *Export) Start() LogPoint { return x.header.point() }
 
 // Pages returns the page number at which the scan ends. Later pages were allocated after the start,

@@ -13,7 +13,7 @@ import (
 // A page that is marked as in use but fails verification is not necessarily corrupt. It may have
 // been read in the middle of a write, have been freed since, or be a continuation page of an
 // overflow run. It may also be one of the pages that a section (see package section) reserves as a
-// range, but initializes only when rows need them. This file tells these cases from corruption.
+// range, but initializes only when rows need them. Export.recheck rules out these cases.
 
 // withFlushPaused calls fn while the data file holds exactly one committed state. If the last flush
 // failed partway, it flushes again first. Flushes block until fn returns.

@@ -51,9 +51,9 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 			_ = pending.wait(digests) // a failed flush may still have written the commit
 			return env, err
 		}
-		// A flush has already written the commit. Check its outcome now: if it failed, the next
-		// commit would not build on it, and checkSameError would wrongly expect that commit to fail
-		// too.
+		// If the commit is done, because a flush has written it, check its outcome now. Had it
+		// failed, the next commit would not build on it, and checkSameError would wrongly expect
+		// that commit to fail too.
 		if pending.commit.Done() {
 			if err := pending.wait(digests); err != nil {
 				return env, err

@@ -37,8 +37,8 @@ const verifiedBlockPages = 1 << 16
 
 type verifiedBits [verifiedBlockPages / 64]atomic.Uint64
 
-// newFileView returns a view of the first pages of file, with one reference. prev is the view that
-// it replaces, or nil.
+// newFileView returns a view of the first pageCount pages of file, with one reference. prev is the
+// view that it replaces, or nil.
 func newFileView(file *sharedFile, pages int64, prev *fileView, mapped bool) (*fileView, error) {
 	v := &fileView{file: file, pages: pages}
 	v.refs.Store(1)

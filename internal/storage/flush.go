@@ -148,8 +148,8 @@ func (e *Env) publishFlushed(written []*buffer) {
 	e.chain.publish(next, garbage)
 }
 
-// sync implements Sync. It syncs the data file, writes the two headers one after the other, and
-// then retires the journals before the log position that the headers record.
+// sync implements Sync. It syncs the data file, writes the two headers in turn, and then retires
+// (keeps for reuse, or deletes) the journals before the log position in the headers.
 func (e *Env) sync() error {
 	e.syncMu.Lock()
 	defer e.syncMu.Unlock()
@@ -217,7 +217,7 @@ func (e *Env) throttleWrite() error {
 	}
 	age, found := e.chain.oldestReaderAge(e.opts.Now())
 	if !found {
-		return nil // other commits came in between; the next flush writes them
+		return nil // no reader is to blame: later commits use the memory
 	}
 	return &ReaderTooOldError{HeldBytes: inUseBytes, BoundBytes: e.opts.MaxUnflushedBytes, Age: age}
 }
@@ -243,8 +243,8 @@ func (e *Env) catchUp() error {
 	return nil
 }
 
-// handleJournalError returns the error for Commit after a journal error. A shortage of space
-// requests a flush; any other error except *journal.TooLargeError fails the environment.
+// handleJournalError converts a journal error for callers. Lack of space for a new file requests a
+// flush; any other error except *journal.TooLargeError fails the environment.
 func (e *Env) handleJournalError(err error) error {
 	if _, ok := errors.AsType[*journal.TooLargeError](err); ok {
 		return err

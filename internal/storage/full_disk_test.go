@@ -83,6 +83,11 @@ func TestOpen_NeedsNoFreeSpace(t *testing.T) {
 
 // On a full disk, transactions that need more pages are refused, but deletions can use a reserve.
 // They free space for later writes.
+//
+// Before it limits the disk, the test overwrites the key "warm" 300 times, with flushes and syncs.
+// That creates the journal files that later commits reuse, and the image files of an encrypted
+// environment, so that the remaining 2 MiB are left for the data file. fill then inserts entries
+// until the disk is full, and returns their number.
 func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	opts := storagetest.Options(disk)
@@ -101,7 +106,8 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			if err != nil && !isDiskFullError(err) {
 				t.Fatal(err)
 			}
-			// The disk may only lack a journal, which a sync frees. It is really full if the retry
+			// The write may have failed only because there is no space for a new journal file. A
+			// sync makes the old journals reusable, so the disk is really full only if the retry
 			// fails too.
 			if err != nil {
 				flushAndSync()

@@ -9,7 +9,7 @@ import (
 )
 
 // A handle is a structure that a write transaction has opened. Commit stores its state in the
-// catalog, and the handle is then reused by the next transaction.
+// catalog, the tree that maps names to structures. The next transaction reuses the handle.
 type handle struct {
 	name         string
 	kind         structureKind // zero if the name was looked up and does not exist
@@ -183,7 +183,7 @@ func (w *writer) dropHandle(name string) {
 	}
 }
 
-// storeHandles writes the states that have changed to the catalog.
+// storeHandles updates the catalog entry of each handle whose state has changed.
 func (w *writer) storeHandles() error {
 	for _, h := range w.handles {
 		if h.isMissing() {

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// headerFiles manages the two header files. Each records the state that the data file holds. After
-// a crash between the two writes, the older header still records the previous state.
+// headerFiles manages the two header files. Each records the state that the data file holds. A sync
+// writes them in turn, so after a crash one of them may still record the previous state.
 type headerFiles struct {
 	files    [2]vfs.File
 	valid    [2]bool

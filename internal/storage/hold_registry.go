@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// holdRegistry tracks the LogHolds and decides which journals can be retired: journals that neither
-// recovery nor any hold needs.
+// holdRegistry tracks the LogHolds and decides which journals can be retired (reused or deleted):
+// journals that neither recovery nor any hold needs.
 //
 // The holds file stores the names of the holds, but not their journal positions. After Open, a hold
 // therefore retains all existing journals, and in exchange advancing a hold never costs a write.
@@ -84,7 +84,8 @@ func (h *holdRegistry) saveOrWarnLocked() {
 	}
 }
 
-// close saves the progress of the named holds, for CompactionResult.UnshippedCommits.
+// close saves how far the named holds have advanced. A compaction after the next Open computes
+// CompactionResult.UnshippedCommits from that.
 func (h *holdRegistry) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -218,7 +219,8 @@ func (h *holdRegistry) retireLocked() error {
 	return h.log.Retire(first)
 }
 
-// retainedBytesLocked returns the size of the journals that hold needs but recovery does not.
+// retainedBytesLocked returns the size of the journals that hold needs but recovery does not. The
+// zero LogHold needs all journals.
 func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
 	return h.log.BytesBetween(journal.Position{Journal: hold.position.Journal}, journal.Position{Journal: h.firstNeeded})
 }
@@ -260,8 +262,7 @@ func (h *holdRegistry) reclaim() bool {
 	return err == nil
 }
 
-// reclaimWithoutLog is like reclaim, for the case that the new log could not be created after
-// recovery.
+// reclaimWithoutLog is like reclaim, for when the log could not be created after recovery.
 func (h *holdRegistry) reclaimWithoutLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -45,8 +45,9 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	_, _ = rand.Read(marker)
 	_, _ = rand.Read(key)
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestEncrypted_IdleProcessHasNothingInClear$", "-test.v")
-	// A signal that interrupts a copy leaves the registers in the signal handler's frame, where
-	// they cannot be wiped. The runtime uses signals for preemption, so turn that off.
+	// If a signal interrupts the copying of plaintext or of the key, the registers that hold it are
+	// saved in the signal handler's frame, where they cannot be wiped. The runtime uses signals for
+	// preemption, so turn that off.
 	child.Env = append(os.Environ(), idleDirEnv+"="+t.TempDir(), "GODEBUG=asyncpreemptoff=1")
 	in, err := child.StdinPipe()
 	must(t, err)

@@ -19,7 +19,7 @@ const (
 	// reach the flush threshold divided by this number. Pacing costs that much extra memory.
 	flushGrowthDivisor = 4
 	// flushPauseMax limits the total time for which a paced flush pauses, in steps of
-	// flushPauseStep. It is far below Options.OldReaderAfter, because the flush holds a snapshot.
+	// flushPauseStep. It is far below Options.OldReaderAfter, as the flush counts as a reader.
 	flushPauseMax  = 5 * time.Second
 	flushPauseStep = 4 * time.Millisecond
 	// growPagesMin is the size of a new data file in pages: 256 KiB, so that small environments
@@ -52,8 +52,8 @@ const (
 	// One transaction of Copy writes about MaxUnflushedBytes/copyBatchDivisor, which is 4 MiB by
 	// default. Commits are then cheap, and the copy can be stopped between them.
 	copyBatchDivisor = 256
-	// A transaction of Copy ends when either side has pinned TxPageBytesMax/copyPinnedDivisor
-	// bytes.
+	// A transaction of Copy ends when it, or the read transaction on the source, has pinned
+	// TxPageBytesMax/copyPinnedDivisor bytes.
 	copyPinnedDivisor = 4
 	// Copy flushes and syncs after every MaxUnflushedBytes/copySyncDivisor bytes, which is 64 MiB
 	// by default.
@@ -70,7 +70,7 @@ const (
 	// exportStartsMax limits the export start points that an environment remembers; see
 	// Env.DescendsFrom.
 	exportStartsMax = 1024
-	// A hold may retain at most 1/heldSpaceDivisor of the available disk space, because other
+	// A LogHold may retain at most 1/heldSpaceDivisor of the available disk space, because other
 	// environments on the same disk cannot revoke the hold when they run out of space.
 	heldSpaceDivisor = 4
 	// problemsMax limits the number of problems that Check yields.

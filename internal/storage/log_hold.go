@@ -9,9 +9,9 @@ import (
 )
 
 // A LogHold retains the log after a given point for a reader that trails the writer, like a
-// PostgreSQL replication slot. The hold is revoked if the disk fills up or it exceeds
-// Options.HeldLogBytesMax, so a backup never causes a database to refuse writes. A LogHold is safe
-// for concurrent use.
+// PostgreSQL replication slot. The hold is revoked if it exceeds Options.HeldLogBytesMax or if the
+// disk fills up, so a backup never causes a database to refuse writes. A LogHold is safe for
+// concurrent use.
 type LogHold struct {
 	holds *holdRegistry
 	name  string // empty for the hold of an Export, which is not persisted

@@ -33,6 +33,8 @@ func (b *backupFixture) journalsAfterSync() int {
 	return b.env.Stats().Journals.Files
 }
 
+// wantLogGone checks that err is a *storage.LogGoneError. diverged is true if the error must say
+// that the point belongs to another history, and false if the log was merely removed.
 func wantLogGone(t *testing.T, err error, diverged bool) {
 	t.Helper()
 	if goneErr, ok := errors.AsType[*storage.LogGoneError](err); !ok || goneErr.Diverged != diverged {
@@ -191,6 +193,8 @@ func ifShort(short, long int) int {
 	return long
 }
 
+// A commit is unshipped until the LogHold of a backup has advanced past it. Here, the hold that
+// export places stays at b.shipped while further commits are made.
 func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 	b := newBackupFixture(t, 6, memfs.New(), keepDefaultOptions)
 	b.export()
@@ -211,7 +215,9 @@ func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 	}
 }
 
-// Flushes run in the background here, so the export may read a page while it is being written.
+// Flushes run in the background here, so the export may read a page while it is being written. All
+// commits come from the writer goroutine; noCommitsDuringExport only keeps the fixture from adding
+// its own.
 func TestExport_ConcurrentWithWriter(t *testing.T) {
 	for _, configure := range pageModes {
 		b := newBackupFixture(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {

@@ -66,8 +66,7 @@ func logRecord(h journal.Header, b []byte) LogRecord {
 	return LogRecord{LogPoint: LogPoint{Tx: TxID(h.Tx), Hash: h.Hash, Time: nanosToTime(commitTime(h.State))}, Prev: h.Prev, Bytes: b}
 }
 
-// asRecordError converts the journal's errors about an imported record into this package's error
-// types.
+// asRecordError converts a journal error about a record from a backup to this package's types.
 func asRecordError(err error) error {
 	if newer, ok := errors.AsType[*journal.NewerVersionError](err); ok {
 		return &NewerFormatError{Dir: backupDir, Part: "journal", Found: uint32(newer.Found), Readable: journal.Version}

@@ -180,7 +180,7 @@ func (e *Env) closeAfterFailedOpen() error {
 	return errors.Join(err, e.lock.Close())
 }
 
-// asDiskFull wraps a transient error in a *DiskFullError, and returns other errors unchanged.
+// asDiskFull returns err, wrapped in a *DiskFullError if it is transient (see vfs.IsTransient).
 func asDiskFull(err error) error {
 	_, full := errors.AsType[*DiskFullError](err)
 	_, failed := errors.AsType[*FailedError](err)

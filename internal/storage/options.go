@@ -21,8 +21,8 @@ type Options struct {
 
 	// JournalBytesMin is the size of the first journal file. Later files double in size up to
 	// JournalBytesMax. Small files are rotated often, while large ones take disk space and time to
-	// prepare: zero-filling a new file costs as much as writing its records, and until the first
-	// sync every file is new. The defaults are 64 KiB and 16 MiB.
+	// prepare: zero-filling a new file costs as much as writing its records, and no old file can be
+	// reused instead until the first sync. The defaults are 64 KiB and 16 MiB.
 	JournalBytesMin, JournalBytesMax int64
 	// CompressAboveBytes is the size above which a transaction's changes are compressed.
 	// Compressing smaller ones would not save a disk block. The default is 4 KiB; a negative value

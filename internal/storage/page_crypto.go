@@ -40,9 +40,9 @@ func (c *pageCrypto) end() {
 	}
 }
 
-// seal encrypts sealed[offset:], which is a copy of b. The page needs an image unless it was
-// created after the last flush, in which case the log contains all of it. A torn encrypted page is
-// unreadable, so recovery would have no base to apply the logged differences to.
+// seal encrypts sealed[offset:], a copy of b, and adds the page to needImages: a torn encrypted
+// page is unreadable, so recovery would have no base to apply the logged differences to. A page
+// that was created after the last flush needs no image, because the log contains all of it.
 func (c *pageCrypto) seal(sealed []byte, offset int, b *buffer) {
 	c.keys.SealPage(sealed[offset:], c.nonce)
 	if b.createdTx <= c.flushed {

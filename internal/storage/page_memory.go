@@ -2,8 +2,8 @@ package storage
 
 import "sync"
 
-// pageMemory allocates memory for frames and, in an encrypted environment, for all other plaintext
-// pages. Sizes are whole pages, and the initial contents are undefined.
+// pageMemory allocates memory for a frameCache and, in an encrypted environment, for all other
+// plaintext pages. Sizes are whole pages, and the initial contents are undefined.
 type pageMemory interface {
 	alloc(bytes int) ([]byte, error)
 	free(data []byte)

@@ -30,7 +30,7 @@ type pageTable struct {
 // owner.
 type ownerID uint64
 
-// A tableNode is an inner node. Its children are in leaves at height 1, and otherwise in nodes.
+// A tableNode is an inner node. At height 1 it uses the field leaves; higher up, the field nodes.
 type tableNode struct {
 	owner  ownerID
 	used   int // number of non-nil children

@@ -26,7 +26,7 @@ type ReadTx struct {
 func (e *Env) Read() (*ReadTx, error) {
 	snap := e.chain.acquire()
 	if snap == nil {
-		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
+		_ = e.unlockIfUnused() // acquire's brief reference may have kept the directory locked
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	// A deliberate bug; see package mutation. Test the flag first: reading pendingSnap is a race.

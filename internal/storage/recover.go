@@ -53,8 +53,8 @@ func (e *Env) recover() (err error) {
 	e.lastOwnerID = recoverOwner
 	if end.Ignored != nil {
 		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
-		// Pages of the ignored transactions may have been flushed. Skip their IDs; see
-		// checkNotNewer.
+		// Pages of the ignored transactions may have been flushed. Advance the transaction ID past
+		// these transactions, or checkNotNewer would reject their pages.
 		r.state.tx = max(r.state.tx, TxID(end.TxSeen))
 	}
 	r.state.end = end.Position
@@ -233,9 +233,9 @@ func (r *recovery) spill() error {
 	}
 	var written []*buffer
 	for b := range r.table.all() {
-		// A page can lack a valid header if its changes were replayed on a base that the data file
-		// no longer held. A later record frees such a page, so it is safe to skip. Encryption must
-		// skip it, because it takes the page number from the header.
+		// A page can lack a valid header if the data file no longer held the contents that its
+		// changes apply to. A later record frees such a page, so it is safe to skip. Encryption
+		// must skip it, because it takes the page number from the header.
 		if r.env.data.crypto == nil || page.Number(b.data) == b.no && page.RunLen(b.data) == b.pages() {
 			if err := r.env.data.put(b); err != nil {
 				return err

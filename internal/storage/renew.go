@@ -11,7 +11,7 @@ func (tx *ReadTx) Renew() error {
 	e, old := tx.env, tx.snap
 	next := e.chain.acquire()
 	if next == nil {
-		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
+		_ = e.unlockIfUnused() // acquire's brief reference may have kept the directory locked
 		return &ClosedError{Dir: e.opts.Dir}
 	}
 	tx.snap = next

@@ -43,7 +43,7 @@ type StructureReport struct {
 	OverflowPages uint64
 	Bytes         int64 // total size of the pages above
 
-	// The fields below are zero unless details were requested.
+	// The fields below are zero unless details were requested. Rows is only for section sets.
 
 	UsedBytes int64   // the part of Bytes used by headers, entries or rows
 	Density   float64 // UsedBytes / Bytes, from 0 to 1; 1 for an empty structure
@@ -82,7 +82,7 @@ func (e *Env) Report(details bool, stop func() error) (r Report, err error) {
 		if err := r.addFreeSpace(tx); err != nil {
 			return err
 		}
-		// read after tx began, so the file is at least as long as it was then
+		// The file's length is loaded after tx began, so it is at least the length that tx saw.
 		r.addDataFile(tx.nextPage(), e.data.allocated.Load())
 		return nil
 	})

@@ -24,13 +24,13 @@ type commitState struct {
 	end      journal.Position // the position after the commit's record
 	hash     uint64           // hash of the commit's record
 	time     int64            // commit time in Unix nanoseconds; 0 if written by an older release
-	// journalOffset is the number of uncompressed bytes journaled since Open, a measure of recovery
-	// work. It is not stored in the header.
+	// journalOffset is the uncompressed size of the records replayed by Open and written since, a
+	// measure of recovery work. It is not a position in a file, and is not stored in the header.
 	journalOffset int64
 }
 
 // A snapshot is the state of the environment after a transaction, shared by any number of readers.
-// Apart from readers, catalogCache and the fields guarded by the chain, it is immutable.
+// Only the fields readers and catalogCache, and the fields guarded by the chain, ever change.
 type snapshot struct {
 	commitState
 	// number is the snapshot's sequence number, which both commits and flushes advance. It is

@@ -44,7 +44,7 @@ type counters struct {
 	journaledBytes                     atomic.Int64
 	flushedBytes, flushedPages         atomic.Int64
 	flushTime, syncTime                atomic.Int64
-	recoveredRecords, recoveredBytes   int64 // set by Open, like spills
+	recoveredRecords, recoveredBytes   int64 // these and the next field are set by Open
 	spills                             int
 	framesRead                         atomic.Int64
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 )
 
-// A compaction builds a complete and durable second environment in the directory compact, and then
-// writes the swap marker. The marker is the commit point. Once it exists, the copy is the real
+// A compaction builds a complete and durable second environment in the subdirectory compact/, and
+// then writes the swap marker. The marker is the commit point. Once it exists, the copy is the real
 // environment: its files are renamed over the old ones, and after a crash the next Open finishes
 // the renames. DESIGN.md lists the crash points.
 
@@ -50,8 +50,8 @@ func recoverSwap(opts *Options) error {
 type copyState uint8
 
 const (
-	copyAbsent   copyState = iota // there is no compact directory: everything was moved or discarded
-	copyComplete                  // the data file, which moves first, is still in compact
+	copyAbsent   copyState = iota // compact/ does not exist: everything was moved or discarded
+	copyComplete                  // the data file, which moves first, is still in compact/
 	copyMoving                    // the data file was moved, but other files may remain
 )
 

@@ -11,7 +11,7 @@ import (
 const (
 	compactDirName = "compact"         // the replacement environment; ignored until the marker exists
 	droppedDirName = "compact.dropped" // the compact directory, while it is being deleted
-	swapName       = "swap"            // the swap marker: the environment in compact is complete
+	swapName       = "swap"            // the swap marker: the environment in compact/ is complete
 )
 
 // swapVersion is the marker format that this code writes, and the newest that it reads.

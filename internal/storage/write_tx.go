@@ -75,9 +75,9 @@ func (e *Env) Update(fn func(*WriteTx) error) error {
 // it read was never committed. Until the base is Done, Commit would wait for it.
 func (tx *WriteTx) Base() *Pending { return tx.w.pending }
 
-// Includes reports whether the changes of earlier are certain to be durable if tx commits: earlier
-// is tx itself, or the pending commit that tx builds on, or already durable. earlier must be tx, a
-// transaction that has ended, or nil, for which Includes returns false.
+// Includes reports whether the changes of earlierTx are certain to be durable if tx commits. They
+// are if earlierTx is tx itself, is the pending commit that tx builds on, or is already durable.
+// earlierTx must be tx, a transaction that has ended, or nil, for which Includes returns false.
 func (tx *WriteTx) Includes(earlier *WriteTx) bool {
 	if earlier == nil || earlier == tx {
 		return earlier == tx

@@ -28,16 +28,21 @@ func putCommand(id, changeVector string) object {
 	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": changeVector, "Document": object{"@metadata": object{"@collection": "Items"}}}
 }
 
+// deleteCommand returns a delete for a cluster-wide transaction. changeVector is the change vector
+// with which the document was loaded; "" deletes whichever version exists.
 func deleteCommand(id, changeVector string) object {
 	return object{"Type": "DELETE", "Id": id, "OriginalChangeVector": changeVector}
 }
 
+// compareExchangeCommand returns a write of a compare-exchange value for a cluster-wide
+// transaction. raftIndex is the Raft index of the value's last write; 0 means that the value is
+// expected to be new.
 func compareExchangeCommand(key string, index uint64, value int) object {
 	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
 }
 
 // runClusterTx runs a cluster-wide transaction, checks that the response has the status wantStatus,
-// and returns the transaction's index.
+// and returns the transaction's Raft index.
 func (n *testNode) runClusterTx(wantStatus int, database string, commands ...object) uint64 {
 	n.t.Helper()
 	status, response, err := n.request("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
@@ -48,7 +53,8 @@ func (n *testNode) runClusterTx(wantStatus int, database string, commands ...obj
 }
 
 // changeVector loads a document and returns its change vector. query is the document ID, optionally
-// followed by more URL parameters.
+// followed by more URL parameters. With txMode=ClusterWide, the server returns a change vector that
+// has the Raft index of the document's atomic guard.
 func (n *testNode) changeVector(database, query string) string {
 	n.t.Helper()
 	type document struct {
@@ -70,7 +76,7 @@ func (n *testNode) createWithGuards(database string) {
 	n.runClusterTx(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
 }
 
-// backUpOnce takes a backup of the given kind (see backupKinds) into folder, without a backup task.
+// backUpOnce takes a backup of the given type (see backupTypes) into folder, without a backup task.
 func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.t.Helper()
 	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
@@ -89,7 +95,8 @@ func (n *testNode) wantGuards(database string) {
 	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/1", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/1", loaded))
 
-	// without txMode, as a query would return it: the vector has no entry for the guard's index
+	// The change vector that is loaded without txMode=ClusterWide, as a query would return it, must
+	// work too, although the server has not added the guard's Raft index to it.
 	loaded = n.changeVector(database, "items/2")
 	n.runClusterTx(http.StatusCreated, database, putCommand("items/2", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
@@ -97,14 +104,16 @@ func (n *testNode) wantGuards(database string) {
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
 }
 
+// The atomic guards work after a restore into another cluster. They also survive a backup of the
+// restored database, and a second restore that encrypts it.
 func TestRestore_KeepsAtomicGuards(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
 			from.createDatabase("Busy", 1, nil)
-			// make this cluster's Raft log longer, so that the guards' indexes are beyond the other
-			// cluster's log
+			// Make the Raft log of the source cluster longer, so that the guards' Raft indexes are
+			// beyond the end of the other cluster's log.
 			for i := range 50 {
 				from.runClusterTx(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
@@ -169,9 +178,9 @@ func (n *testNode) importDump(database, dump string) {
 }
 
 // After a restore to any point in a continuous backup, the documents and the compare-exchange
-// values must reflect the same cluster-wide transactions. Each transaction adds a document and a
-// compare-exchange value, and overwrites a shared value. The points are given alternately as a time
-// and as a storage transaction.
+// values must reflect the same cluster-wide transactions. Each of those transactions adds a
+// document and a compare-exchange value, and overwrites the value "count". The restore points are
+// given alternately as a time and as the ID of a storage transaction.
 func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
@@ -252,7 +261,7 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 // The nodes that had the Raft entry of a cluster-wide transaction are lost, but replication has
 // delivered its documents to the surviving node. After the cluster is recovered from that node,
 // those documents must have atomic guards. The test simulates the lost transaction by writing its
-// documents directly, with an index beyond the end of the Raft log.
+// documents directly, with a Raft index beyond the end of the log.
 func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

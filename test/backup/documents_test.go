@@ -14,8 +14,9 @@ import (
 )
 
 // createShopWithBackup creates the database Shop with two users, one of which has an attachment, a
-// counter and a time series, and backs it up. It returns the request properties that identify the
-// backup.
+// counter and a time series, and backs it up. backupType is "Snapshot" (a copy of the pages) or
+// "Backup" (a logical dump). If encrypted is true, both the database and the backup are encrypted.
+// It returns the request properties that identify the backup.
 func createShopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
 	n.t.Helper()
 	folder := n.t.TempDir()
@@ -45,6 +46,10 @@ func withProperties(source, extra object) object {
 // existing database.
 const documentsPath = "/admin/restore/documents"
 
+// After the backup, users/1 is deleted and users/2 is overwritten; users/9 never exists. A preview
+// shows each document as it is in the backup and as it is now. A restore with OnlyMissing brings
+// back users/1 with its extensions, and keeps the newer users/2. A restore by ID then finds users/1
+// unchanged and restores users/2, whose newer version is saved as a revision.
 func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 	for _, kind := range []string{"Snapshot", "Backup"} {
 		for name, encrypted := range map[string]bool{"plain": false, "encrypted": true} {
@@ -121,6 +126,8 @@ func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 	wantContains(t, n.mustRequest("GET", "/databases/Shop/docs?id=note", nil), "wanted")
 }
 
+// Malformed requests are refused at once. The operation starts and then fails if the collection is
+// misspelled, or if a byte in a file of the backup is damaged.
 func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	n := startNode(t)
 	source := createShopWithBackup(n, "Snapshot", false)
@@ -142,8 +149,8 @@ func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	wantContains(t, restoreOutcome("Users"), "Faulted", filepath.Base(parts[0]))
 }
 
-// While a restore is still copying the data, loading documents by ID already works, and gives the
-// same response as afterwards. Loads with includes, and writes, are refused.
+// While a restore is still copying the data, reading documents by ID already works, and gives the
+// same response as afterwards. Reads with includes, and writes, are refused.
 func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}

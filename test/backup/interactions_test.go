@@ -13,6 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
+// The retention policy keeps only one chain, which is a full backup with its incremental backups. A
+// second full backup, taken while a restore of the first is paused, must nevertheless not delete
+// the first. The next backup after the restore deletes it.
 func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
@@ -38,8 +41,8 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 	}
 }
 
-// The continuous backup is pinned to node B. While B is down, A's writes are in no backup, and A's
-// status must report that with the warning Unprotected.
+// The continuous backup is pinned to node B, so no other node takes it over. While B is down, A's
+// writes are in no backup, and A's status must report that with the warning Unprotected.
 func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -56,7 +59,9 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 		d, _ := state.Database("shop")
 		return !a.Server.Backups().SavedStatus(state, d).Tasks[0].Status.LastBackup.IsZero()
 	})
-	b.kill() // A loses its majority, so B is never marked as offline, but A still accepts writes
+	// Without B there is no Raft quorum, so the cluster state cannot mark B as offline. A still
+	// accepts document writes.
+	b.kill()
 	a.mustRequest("PUT", "/databases/shop/docs?id=a", "{}")
 	clockOffset.Store(int64(time.Hour))
 	status := a.mustRequest("GET", "/databases/shop/admin/backups", nil)

@@ -38,7 +38,7 @@ type testNode struct {
 	http *http.Transport
 	// log returns the node's log so far.
 	log  func() string
-	kill func() // stops the node; also called when the test ends
+	kill func() // stops the node, with its files closed cleanly; also called when the test ends
 }
 
 // startNode starts a node without TLS that allows encrypted databases. settings are command-line
@@ -49,7 +49,7 @@ func startNode(t testing.TB, settings ...string) *testNode {
 }
 
 // startNodeOn is like startNode, but keeps the data in dir on the given disk. A nil disk means the
-// real file system.
+// real file system. An error from stopping the node fails the test only in that case.
 func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *testNode {
 	t.Helper()
 	skipIfShort(t)

@@ -203,8 +203,9 @@ func TestRestore_LeavesNothingWhenCanceledOrDeleted(t *testing.T) {
 
 // The test simulates power cuts at points spread over one restore; ROOKERY_RESTORE_CUTS=100000
 // covers every file operation. After each cut and a restart, the database is either complete, or
-// deleted with all its files. The case "converted" restores an unencrypted snapshot as an encrypted
-// database.
+// deleted with all its files, so that its name is free again. After a cut that follows the last
+// operation, it must be complete. The case "converted" restores an unencrypted snapshot as an
+// encrypted database.
 func TestRestore_PowerCuts(t *testing.T) {
 	seed := uint64(intFromEnv("SEED", int(time.Now().UnixNano()%1e9)))
 	for name, tt := range map[string]struct {

@@ -5,6 +5,9 @@ import (
 	"testing"
 )
 
+// The subscription starts after the first four writes ("LastDocument") and has no worker, so it
+// lags by every later change. In a restored database it must lag by the same three changes, and by
+// one new write.
 func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 	n := startNode(t)
 	for _, encrypted := range []bool{false, true} {

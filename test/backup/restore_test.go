@@ -27,7 +27,7 @@ const (
 	plaintextMarker = "Qz7pVx19LmTa4kEw"
 )
 
-// backupKinds lists the values of BackupType: "Snapshot" copies the database's pages, and "Backup"
+// backupTypes lists the values of BackupType: "Snapshot" copies the database's pages, and "Backup"
 // is a logical backup, which is a dump.
 var backupKinds = []string{"Snapshot", "Backup"}
 
@@ -43,7 +43,7 @@ type shop struct {
 	rng          *rand.Rand
 }
 
-// newShop creates a shop whose task takes backups of the given kind (see backupKinds). record and
+// newShop creates a shop whose task takes backups of the given type (see backupTypes). record and
 // definition hold additional properties for the database record and the backup task, and may be
 // nil.
 func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
@@ -195,7 +195,7 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 	}
 }
 
-// restorePoints is part of the response of /admin/restore/points. Spans are the ranges of
+// restorePoints is part of the response of /admin/restore/points. Spans are the ranges of storage
 // transactions to which a continuous backup can restore, and List has the backups of all databases.
 type restorePoints struct {
 	NeedsKey  bool
@@ -212,6 +212,10 @@ func (n *testNode) listRestorePoints(source object) restorePoints {
 	return decode[restorePoints](n.t, n.mustRequest("POST", "/admin/restore/points", source))
 }
 
+// The folder has a full and an incremental backup of Shop, and a backup of Other. The cases select
+// a backup of Shop by the database's name, by the folder of its chain, by the path of the full
+// backup, by the name of the last file to restore, and by the backup task. Only the two that name
+// the file of the full backup leave out the incremental one.
 func TestRestore_FindsBackupByFolderFileOrTask(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
@@ -254,6 +258,9 @@ func TestRestore_FindsBackupByFolderFileOrTask(t *testing.T) {
 	}
 }
 
+// A continuous backup can be restored to a storage transaction, or to the time of its commit. A
+// backup of the restored database starts a new timeline, which names that transaction as its
+// parent. A transaction beyond the end of the backup is refused.
 func TestRestore_ToATransactionOrATime(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -274,8 +281,8 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
 			t.Fatalf("%s: got %+v, want %+v", name, got, point)
 		}
-		// a restore by time may include a later commit with the same timestamp, whose contents
-		// differ
+		// A restore by time may include a later commit with the same timestamp, whose contents
+		// differ.
 		if got.Transaction == uint64(point.Tx) {
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
@@ -295,8 +302,9 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		"nearest earlier restore point")
 }
 
-// A restore accepts logical backups that have no manifests: first exports that are named like
-// RavenDB's backup files, and then one of Rookery's own chains from which all other files were
+// A restore accepts logical backups that have no manifests. The first part of the test restores
+// exports that are named like RavenDB's backup files, and checks that a truncated one fails. The
+// second part restores one of Rookery's own chains, from which everything but the dumps was
 // removed.
 func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 	t.Parallel()
@@ -407,6 +415,9 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 // A backup that is restored with three replicas reaches all of them. Afterwards every node accepts
 // ordinary and cluster-wide writes without conflicts. The audit log records the restore, but not
 // the encryption key.
+//
+// Each source database is named after its backup type. Cluster-wide transactions write the document
+// "decided", and ordinary writes the document "word".
 func TestRestore_IntoThreeNodes(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

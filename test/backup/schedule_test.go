@@ -111,6 +111,10 @@ func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 	}
 }
 
+// Node C owns a continuous backup and a backup that runs every minute, because it is their
+// MentorNode, that is, their preferred owner. After C is killed, another node must take a full
+// backup for each task, and must not back up the same minute twice. A write from before the kill
+// can be restored.
 func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	t.Parallel()
 	// The clock offset starts the nodes' clocks 8 s before a full minute. The task that runs every
@@ -146,9 +150,10 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	minuteHasBackup := map[int64]bool{}
 	for _, backup := range decode[points](t, a.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": minutelyFolder})).Databases[0].Backups {
 		if minute := backup.Time.Unix() / 60; backup.Time.After(killedAt) {
-			// More than two claims on A and B mean that one of the two tasks has moved a second
-			// time. Its next owner may then repeat a backup that the previous owner could not
-			// record.
+			// A node logs "task claimed" when it takes over a task, so A and B normally log it
+			// twice in all. If they log it more often, one of the two tasks has moved a second
+			// time. Two backups in a minute are then tolerated, because the next owner may repeat a
+			// backup that the previous owner could not record.
 			if minuteHasBackup[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
 				t.Errorf("the minute of %v has two backups", backup.Time)
 			}
@@ -214,7 +219,8 @@ func TestSchedule_BackupIsCanceledOrDelayedThroughAnyMember(t *testing.T) {
 
 // A database administrator may not define a target that runs a program, uses a secret stored on the
 // server, or is a folder outside Backup.LocalRootPath. If that setting is empty, no folder is
-// allowed. secured.Admin, the cluster's administrator, is not restricted.
+// allowed. secured.Admin, the cluster's administrator, is not restricted. The route that only tests
+// a definition reports a folder outside the root in a response with status 200.
 //
 // The target's password must appear in no response, log or file. The high compression threshold
 // keeps the journals uncompressed, so that wantNoSecret would find the password there. A definition
@@ -254,8 +260,8 @@ func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
 		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
 
-		// A database administrator may change and run a task with an allowed target, or one that an
-		// operator has defined.
+		// A database administrator may change and run a task whose target is allowed, or whose
+		// target the cluster's administrator has defined.
 		caller, folderPath := databaseAdmin, "shop"
 		if root == "" {
 			caller, folderPath = secured.Admin, folder
@@ -300,8 +306,8 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 }
 
 // The database "shop" has a continuous backup that fails, because its folder is below a regular
-// file, and "bare" has no backup task. The node reports both problems, and clears those of "shop"
-// once the folder is corrected. A proven backup is one that has passed a restore drill.
+// file, and "bare" has no backup task. The node reports both problems, and clears the problems of
+// "shop" once the folder is corrected. A proven backup is one that has passed a restore drill.
 //
 // The task's log hold, which retains the journals that have not been shipped yet, is released when
 // the task is paused or deleted.

@@ -16,7 +16,7 @@ import (
 
 // replicaContents holds the data of one replica.
 type replicaContents struct {
-	documents map[string]string // the value that the writer stored, by document ID
+	documents map[string]string // the field Written of each document, by ID; a writer sets it to the document's ID
 	counters  map[string]int
 	digest    string // hash of documents, change vectors and counters
 }
@@ -67,8 +67,9 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	}
 }
 
-// completeGroupMembers returns the members of a database. It returns an error unless the group has
-// the expected number of members, and no promotables or rehabs.
+// membersIfGroupIsComplete returns the tags of the members of the database db, as the given node
+// reports them. It returns an error unless the group has the expected number of members, and no
+// promotables or rehabs.
 func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
@@ -155,7 +156,8 @@ func (r replicaContents) check(writers []*writer) error {
 }
 
 // checkOwners checks that all nodes report the same owner for each task, and that the owner has
-// claimed the task, and is therefore the only node that runs it.
+// claimed the task, and is therefore the only node that runs it. In the response, Holder is the
+// node that has claimed the task. Each database must have at least its expiration task.
 func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 	var first map[string]string
 	for node := range nodes.Count {

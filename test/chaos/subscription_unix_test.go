@@ -21,8 +21,11 @@ var killsFlag = flag.Int("kills", 0, "how often TestSubscriptionKills kills the 
 
 // A Go client worker consumes a subscription while clients write to all three nodes, and the
 // subscription's owner is killed repeatedly. The worker must miss no document, and must not receive
-// a confirmed document again. The delivery gaps are logged but not checked, because they depend on
-// the machine.
+// a confirmed document again. A document is confirmed once the server has confirmed the worker's
+// acknowledgment of its batch.
+//
+// The gaps, which are the times from each kill to the next batch, are logged but not checked,
+// because they depend on the machine.
 func TestSubscriptionKills(t *testing.T) {
 	if *killsFlag == 0 {
 		t.Skip("no -kills: see make subscription-kills")
@@ -57,8 +60,8 @@ func TestSubscriptionKills(t *testing.T) {
 
 	var gaps []time.Duration
 	for i := range *killsFlag {
-		// Each node is the owner in turn, counted from the leader, so that every third kill hits
-		// the leader.
+		// Each node is made the owner in turn, counted from the leader, so that every third kill
+		// hits the leader. MentorNode names the subscription's preferred owner.
 		owner := nodes.Tag((c.Leader() + i) % nodes.Count)
 		c.WaitUntil("the subscription is assigned", func() error {
 			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})

@@ -87,6 +87,7 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 	check("a change to an imported package 23 hours before the last commit", true)
 }
 
+// The changed part c always comes first. The expected orders are listed for the rotations 0 to 3.
 func TestPrioritize_RotatesUnchangedParts(t *testing.T) {
 	all := []part{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
 	for rotation, want := range []string{"cabd", "cbda", "cdab", "cabd"} {

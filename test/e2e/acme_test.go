@@ -24,7 +24,8 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 // The test runs "rookery cert acme" four times. Without a way to prove control of the name, the
 // command fails and prints a DNS record to create. With --http, it obtains a certificate. The third
 // run orders nothing, because that certificate is still valid. The fourth obtains a wildcard
-// certificate through a DNS hook, and the running server loads the new file.
+// certificate through a DNS hook, a program that creates the DNS record, and the running server
+// loads the new file. Only the user may have access to the files that the command writes.
 //
 // Pebble is the ACME test authority of Let's Encrypt, not the storage engine of that name.
 func TestPebble_CertCommandWritesCertificateThatServerLoads(t *testing.T) {

@@ -7,9 +7,12 @@ import (
 	"testing"
 )
 
-// All nodes restart with new addresses at the same time, so no node knows where the others are. In
-// the first round, B and C get A's new address from --join, which is enough for them to find each
-// other too. In the second round, an operator reports the new addresses with "cluster move".
+// All nodes restart with new addresses at the same time, so no node knows where the others are.
+// Before a node is killed, the test reads the address at which other nodes reach it (NodeAddress),
+// and it then occupies that address.
+//
+// In the first round, B and C get A's new address from --join, which is enough for them to find
+// each other too. In the second round, an operator reports the new addresses with "cluster move".
 func TestCluster_MovesToNewAddresses(t *testing.T) {
 	c := startCluster(t, 3)
 	for _, useJoin := range []bool{true, false} {

@@ -32,7 +32,8 @@ func build32(t *testing.T) string {
 }
 
 // The 32-bit binary stores and serves documents, and keeps acknowledged writes when it is killed.
-// The 32-bit and the native binary can read each other's data.
+// The 32-bit and the native binary can read each other's data. Each binary writes 300 documents
+// with putBatch, which always uses the database "Peak".
 func TestServer_WorksAs32BitProgram(t *testing.T) {
 	bin32 := build32(t)
 	dir := t.TempDir()

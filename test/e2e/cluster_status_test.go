@@ -60,8 +60,9 @@ func (c *clusterStatus) isHealthy(documents int) bool {
 }
 
 // Every node reports on the whole cluster: which nodes are up, what each replica has, and what the
-// replica on a stopped node is missing. The writes alternate between B and C, the last two servers,
-// because A is stopped for part of the test.
+// replica on a stopped node is missing. The writes go to "Kills", the database that startCluster
+// creates. They alternate between B and C, the last two servers, because A is stopped for part of
+// the test.
 func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
 	c := startCluster(t, 3)
 	write := func(prefix string) {

@@ -22,6 +22,9 @@ type testCluster struct {
 
 // startCluster starts a cluster of n processes, with a database named "Kills" on all of them. The
 // nodes get the tags A, B, C and so on, in the order of c.servers.
+//
+// It waits until all nodes are voters. Topology.Members has the URL of each voter, so the tests
+// count the voters by the occurrences of "http:".
 func startCluster(t *testing.T, n int) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
@@ -77,7 +80,8 @@ func listDocuments(t *testing.T, s *server) string {
 
 // awaitConvergence waits until all nodes have the same documents, and returns them. Every attempt
 // reads all nodes again, because a write that was stored but not acknowledged may reach a node at
-// any time.
+// any time. For a failure report, it counts the documents by their field V, in which the tests
+// store their values.
 func (c *testCluster) awaitConvergence() string {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -116,7 +120,8 @@ func firstDifference(texts []string) string {
 }
 
 // All nodes receive writes while one of them is killed, repeatedly. No acknowledged write is lost,
-// and the nodes converge.
+// and the nodes converge. In each loop, the kill comes after a random number of acknowledged
+// writes, and the writers stop after 50 more.
 func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 	markSmokeTest(t)
 	loops := killLoops(t)

@@ -49,6 +49,7 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 	startServer(t, dir) // the directory is free again
 }
 
+// The error must contain both the misspelled name and the suggested setting.
 func TestStart_SuggestsSettingForTypo(t *testing.T) {
 	markSmokeTest(t)
 	wantRejected := func(argument, suggestion string) {
@@ -60,6 +61,7 @@ func TestStart_SuggestsSettingForTypo(t *testing.T) {
 	wantRejected("--RunInMemry=true", "RunInMemory")
 }
 
+// The error must contain the name of the setting.
 func TestStart_RejectsInvalidValues(t *testing.T) {
 	markSmokeTest(t)
 	wantRejected := func(argument string) {

@@ -14,7 +14,7 @@ const (
 	smallDiskSize = "64m"
 	// ackedBytesMax detects a server that acknowledges writes without storing them. No round can
 	// really store this much: random letters compress to about five eighths of their size at best,
-	// which is still more than smallDiskSize.
+	// and five eighths of ackedBytesMax is still more than smallDiskSize.
 	ackedBytesMax = 128 << 20
 	fillWriters   = 4
 	fillTimeout   = 60 * time.Second // far longer than filling takes
@@ -244,7 +244,7 @@ func (f *diskFullTest) awaitWritesResume(t *testing.T, round int, scenario strin
 }
 
 // resolveUnacked checks that each write without a response is either complete or absent, and counts
-// the complete ones as acknowledged. It also checks that rejected writes are absent.
+// the complete ones as acknowledged. It also checks that refused writes are absent.
 func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.unanswered {
@@ -261,7 +261,7 @@ func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	}
 }
 
-// wantAllAcked checks every acknowledged document.
+// wantAllAcked checks that the server returns every acknowledged document with its value.
 func (f *diskFullTest) wantAllAcked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {

@@ -80,7 +80,8 @@ func collectExamples(t *testing.T, command string, inherited []string) (all []ex
 }
 
 // Every example in every help text succeeds. It runs against the server of "rookery demo" or, as
-// needed, against a cluster, a secured server, or the files of a stopped server.
+// needed, against a cluster, a secured server, or the files of a stopped server. The examples of
+// "man" are collected separately, because that command is hidden from the list of subcommands.
 func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
 		if _, err := exec.LookPath(program); err != nil {

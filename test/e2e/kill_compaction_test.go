@@ -10,7 +10,9 @@ import (
 	"time"
 )
 
-// Killing a compaction at any point loses no data, and the next compaction succeeds.
+// Killing a compaction at any point loses no data, and the next compaction succeeds. After each
+// kill, the test also overwrites an existing document, which shows that the database accepts writes
+// and leaves the number of documents unchanged.
 func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	const seed, batches = 11, 40
 	rng := rand.New(rand.NewPCG(seed, 0))

@@ -83,8 +83,8 @@ func newHistory() *writeHistory {
 	return &writeHistory{acked: map[string]string{}, inFlight: map[string]string{}, lastAcked: map[int]int{}, lastSent: map[int]int{}}
 }
 
-// writeUntilKilled runs the writers until the given number of writes is acknowledged, and then
-// kills the server while they are still writing.
+// writeUntilKilled runs the writers until acksBeforeKill writes are acknowledged, and then kills
+// the server while they are still writing.
 func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -91,10 +91,12 @@ func (s *server) processBytes(name string) int64 {
 }
 
 // importLoad runs writers that number their batches, and tracks which batches were acknowledged.
+// "Import" in this file means storing many documents through batch requests, not importing a file.
 type importLoad struct {
-	server        *server
-	ackedBatches  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
-	peakAnonymous atomic.Int64                // highest anonymous memory of the server so far, in bytes
+	server *server
+	// number of acknowledged batches per writer; batches are numbered from 0
+	ackedBatches  [importWriters]atomic.Int64
+	peakAnonymous atomic.Int64 // highest anonymous memory of the server so far, in bytes
 	// oomExits counts how often the server exited after its limit was lowered, and killed how often
 	// it survived and had to be killed.
 	oomExits, killed int
@@ -186,8 +188,9 @@ func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 	}
 }
 
-// starveMemory waits for a few more batches, lowers the server's memory limit below its usage, and
-// waits for it to exit. It kills a server that survives for oomTimeout.
+// starveMemory waits for 4 to 8 more batches, depending on round, so that the server fails at
+// different points. It then lowers the server's memory limit below its usage, and waits for it to
+// exit. It kills a server that survives for oomTimeout.
 func (l *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
 	for from := l.ackedDocuments(); l.ackedDocuments() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {

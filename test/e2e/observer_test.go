@@ -12,9 +12,11 @@ import (
 // A killed node is replaced. When it returns, it hands over its unreplicated writes and loses its
 // replica. The test uses real processes, and checks the output that an operator would see.
 //
-// The database starts on A and B, and C is the spare node. One cut blocks replication from A, so
-// that only A has the document "on/a". The other blocks replication to C, so that C remains a
-// promotable until the test has suspended the observer.
+// The database starts on A and B, and C is the spare node. The test blocks two kinds of traffic,
+// each with a testnodes.Cut. It blocks replication from A, so that only A has the document "on/a",
+// and after the kill it breaks the replication connections, so that the blocked bytes never arrive.
+// It also blocks replication to C, so that C remains a promotable until the test has suspended the
+// observer.
 //
 // The expected rows of "cluster status", such as "db C Promotable B A Catching up", have the
 // columns database, node, role, mentor, replaced node (if any) and state.

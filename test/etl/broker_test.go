@@ -130,7 +130,8 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 }
 
 // awaitValue waits until the field Value of a document on a node is at least atLeast, and returns
-// it.
+// it. With atLeast 0, it only reads the value. Its failure message has the status of the queue
+// sink, which the tests always name "in".
 func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()
 	outside.Await(t, fmt.Sprint(id, " is at least ", atLeast), func() error {
@@ -199,11 +200,11 @@ func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queu
 }
 
 // testRoundTrip sends documents to a queue by ETL, and checks that a queue sink adds the value of
-// each to a sum exactly once. Resetting the ETL task sends the first two documents again, and the
-// sink must ignore these duplicates.
+// each to a sum exactly once. Resetting the ETL task sends the first two documents again, with the
+// same message IDs, and the sink must ignore these duplicates.
 //
-// Finally a document is deleted. The sink's script recognizes the delete as a tombstone (Kafka), or
-// by the property Id in the message's body (RabbitMQ).
+// Finally a document is deleted. The sink's script recognizes the delete as a Kafka tombstone (a
+// record without a value), or by the property Id in the message's body (RabbitMQ).
 func testRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 	t.Helper()
 	c := startNodes(t)

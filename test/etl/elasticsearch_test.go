@@ -50,7 +50,9 @@ var openSearch = &outside.Server{
 	},
 }
 
-// searchIndex is an index for a single test, reached through a proxy.
+// searchIndex is an OpenSearch index for a single test, reached through a proxy. The OpenSearch
+// documents in it are called entries here, to distinguish them from Rookery's documents. Each row
+// that a script loads becomes one entry.
 type searchIndex struct {
 	t     *testing.T
 	name  string
@@ -155,8 +157,9 @@ func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	}
 }
 
-// The versions of the entries derive from the time of Begin, not from the term, so the destination
-// that began first is the former owner.
+// The destination gives each entry a version number, and OpenSearch rejects a write with an older
+// version than the stored one. These versions derive from the time of Begin, not from the task's
+// term, so the destination that began first is the former owner.
 func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
 	index := newSearchIndex(t)
 	former, owner := index.newDestination(), index.newDestination()

@@ -79,7 +79,8 @@ func newRow(t *testing.T, target, body string) load.Row {
 	return load.Row{Target: target, Body: doc}
 }
 
-// renderAndLoad renders changes and loads them.
+// renderAndLoad sends changes to the destination as one batch, in the two steps that a task takes:
+// Render converts them to the destination's format, and Load writes the result.
 func renderAndLoad(t *testing.T, d load.Destination, checkpoint load.Checkpoint, changes ...load.Change) error {
 	t.Helper()
 	r, err := d.Render(&load.Batch{Changes: changes})

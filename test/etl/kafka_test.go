@@ -63,8 +63,10 @@ func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) str
 	return string(output)
 }
 
-// kcat reads the records of the destination: a put, and a delete, which is a tombstone. The
-// consumer then reads these two records and a third, with the key "k", that kcat has produced.
+// kcat reads the records of the destination: a put, and a delete, which is a Kafka tombstone (a
+// record without a value). The consumer then reads these two records and a third, with the key "k",
+// that kcat has produced. The second message must be marked as a tombstone, and the third must have
+// its key.
 func TestKafka_InteroperatesWithKcat(t *testing.T) {
 	broker := startKafka(t)
 	o := kafkaOptions(broker, "compression.type=zstd")
@@ -105,10 +107,10 @@ func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
 }
 
-// A consumer sees no record of a batch that failed, not even those for the topic "t". A missing
-// topic whose name the script computed ("computed") is the fault of the document, which is refused.
-// A missing topic that the script names literally ("absent", in Options.Targets) makes the
-// destination unavailable.
+// A consumer sees no record of a batch that failed, not even the records for the topic "t". A
+// missing topic whose name the script computed ("computed") is the fault of the document, so the
+// second change of that batch, and no other, is refused. A missing topic that the script names
+// literally ("absent", in Options.Targets) makes the destination unavailable.
 func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	broker := startKafka(t)
 	must(t, broker.CreateTopic("small", 1, map[string]string{"max.message.bytes": "1000"}))

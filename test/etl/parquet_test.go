@@ -63,6 +63,8 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	}
 }
 
+// The script partitions the rows by a document's field Value, here a year, and loads one row for
+// each of its Values, as the freight.
 func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 	t.Parallel()
 	c, dir := startNodes(t), t.TempDir()

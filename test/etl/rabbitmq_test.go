@@ -81,6 +81,8 @@ func rabbitOptions(url string, targets ...string) load.Options {
 	return o
 }
 
+// declareRabbitQueue declares a durable queue with the optional arguments args, and returns its
+// new, unique name.
 func declareRabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string {
 	t.Helper()
 	q, err := ch.QueueDeclare(newName(), true, false, false, false, args)
@@ -88,9 +90,11 @@ func declareRabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string 
 	return q.Name
 }
 
-// The destination declares its queue, and sends a repeated batch with the same message ID. A
-// consumer receives messages again until it acknowledges them, and reports an error once the queue
-// is deleted.
+// The destination declares its queue, and sends a repeated batch with the same message ID. The
+// first message must be persistent, and have the row as its body, the change vector as its ID and
+// the document ID as its partition key. A consumer must see the source and the content type of a
+// message. It receives messages again until it acknowledges them, and reports an error once the
+// queue is deleted.
 func TestRabbitMQ_DeliversAtLeastOnceWithStableMessageIDs(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	name := newName()
@@ -129,8 +133,9 @@ func TestRabbitMQ_DeliversAtLeastOnceWithStableMessageIDs(t *testing.T) {
 }
 
 // If a queue sink reads two queues and one of them cannot be read, the messages of the other must
-// not be returned to their queue and delivered again. The failing queue is missing, is a stream,
-// has an exclusive consumer, or is deleted after Open.
+// not be returned to their queue and delivered again. The failing queue is missing, is a RabbitMQ
+// stream, has an exclusive consumer, or is deleted after Open. The table maps the name of the
+// failing queue to a part of the expected error.
 func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
@@ -193,8 +198,12 @@ func TestRabbitMQ_RefusesAStream(t *testing.T) {
 }
 
 // A document is refused if its message has no route, exceeds the server's size limit, or goes to a
-// missing exchange whose name the script computed ("computed"). A missing exchange that the script
-// names literally ("absent") makes the destination unavailable, and a full queue makes it busy.
+// missing exchange whose name the script computed ("computed"). If messages have no route, the
+// other changes of the batch count as loaded. If a message is too large, only its change is
+// refused, but the others do not count as loaded.
+//
+// A missing exchange that the script names literally ("absent") makes the destination unavailable,
+// and a full queue makes it busy.
 func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	exchange, queue, full := newName(), declareRabbitQueue(t, ch, nil), declareRabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
@@ -230,6 +239,9 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	wantMessages(t, openConsumer(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
 }
 
+// The proxy cuts the connection after the message that contains "lost confirm", so the destination
+// gets no publisher confirm for it. The server may have stored that message, so a consumer may
+// receive it twice.
 func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
 	_, address := openRabbitChannel(t)
 	name, proxy := newName(), outside.NewProxy(t, address)

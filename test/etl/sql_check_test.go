@@ -15,6 +15,10 @@ import (
 // The test runs every statement that the report suggests. Afterwards, the report lists nothing as
 // missing.
 //
+// The position table, rookery_position, stores the task's position in the same transaction as the
+// rows. The guarantee ExactlyOnce requires that table, so the report's Note suggests it if the
+// task's user cannot create it.
+//
 // The arguments of wantReport are the options, the expected guarantee, a part of the report's Note
 // ("" for no note), and a part of each entry of its Missing list. In SQL text, mustExec replaces
 // NAME with the name of the task's user.
@@ -69,6 +73,9 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 
 // Only the connection string determines how the destination connects. The PG environment variables,
 // which PostgreSQL clients usually obey, would each change a result below if they had any effect.
+//
+// The last argument of wantConnect is a part of the expected error, or "" if the connection must
+// succeed. The host db.example fails because the tests' connection policy resolves no names.
 func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		db := s.newDatabaseWithTables(t, "CREATE TABLE v (id text)")

@@ -27,9 +27,11 @@ else {
 
 // Clients put, change and delete documents while the task's owner is killed twice. Documents with
 // the prefix "once/" are written only once, and go to an insert-only table, where a batch that is
-// loaded twice would leave duplicate rows.
+// loaded twice would leave duplicate rows. Each owner stores its term with the task's position in
+// the table rookery_position, so a new term there shows that another node has taken over.
 //
-// The document bad/1 violates a constraint, so it must be listed as a dead letter of the step Load.
+// The document bad/1 violates a constraint, so it must be listed as a dead letter, with "Load" as
+// the step of the ETL task at which it failed.
 func TestSQL_SurvivesKilledOwners(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {

@@ -61,7 +61,8 @@ var (
 	}
 )
 
-// sqlIdentity returns the certificate for 127.0.0.1 that both servers use, and its key.
+// sqlServerCertificate returns the certificate for 127.0.0.1 that both servers use, and its key, in
+// PEM format.
 var sqlIdentity = sync.OnceValues(newSQLIdentity)
 
 func newSQLIdentity() (certificate, key string) {
@@ -283,9 +284,11 @@ func (db *sqlDatabase) newDestination(o load.Options) load.Destination {
 // sqlOwner acts as an owner of the task, and numbers its batches.
 type sqlOwner struct {
 	load.Destination
-	t          *testing.T
+	t *testing.T
+	// checkpoint has the owner's term, and the number and the position of the last batch sent.
 	checkpoint load.Checkpoint
-	resume     load.Resume
+	// resume is the result of the last Begin.
+	resume load.Resume
 }
 
 // newOwner returns an owner of the task with the given term, on which begin has been called.

@@ -43,6 +43,10 @@ func wantRetryable(t *testing.T, err error, text string) {
 	}
 }
 
+// A change replaces the rows of its document in all tables but the insert-only log, and a change
+// without rows deletes them. Omitted columns get their defaults, and IDs may contain quotes and
+// backslashes. Each revision of a document adds its own row. A large batch can be sent twice
+// without duplicating rows, and the position may be any Unicode text.
 func TestSQL_ReplacesRows(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
@@ -80,8 +84,8 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
 		must(t, owner.send("1", shopOrderChange(t, "o/1", 1)))
-		// Loading the same batch again is rejected, because the position table already has its
-		// number.
+		// Loading the same batch again is rejected, because rookery_position, the table in which
+		// the destination stores the task's position, already has its number.
 		wantRetryable(t, renderAndLoad(t, owner, owner.checkpoint, shopOrderChange(t, "o/1", 1)), "rookery_position")
 		must(t, db.newOwner(2, o).send("2", shopOrderChange(t, "o/1", 2)))
 		if err := owner.send("old", shopOrderChange(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
@@ -95,7 +99,8 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 	})
 }
 
-// Every transform finds that the table rookery_position is missing, and they race to create it.
+// Eight destinations, like the transforms of a task, begin at the same time. Each finds that the
+// table rookery_position is missing, and they race to create it.
 func TestSQL_TransformsBeginConcurrently(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
@@ -139,9 +144,11 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 }
 
 // The test first drops the response to a COMMIT. It then cuts the connection in each turn of a
-// batch, where a turn is one request or one response (see outside.Cut). After a failure it does
-// what the task does: it calls Begin, and sends the batch again unless its position was stored. The
-// table log must have each batch exactly once.
+// batch, where a turn is one request or one response (see outside.Cut). The number of turns comes
+// from the undisturbed batch "0", for which the following SetCut returns the count.
+//
+// After a failure the test does what the task does: it calls Begin, and sends the batch again
+// unless its position was stored. The table log must have each batch exactly once.
 func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)

@@ -41,9 +41,11 @@ const (
 // testCluster is a cluster with the database "shop" on the nodes a, b and c, in that order of
 // preference. It also serves as the client's http.RoundTripper.
 type testCluster struct {
-	t        *testing.T
-	network  clustertest.Network
-	nodes    map[string]*testNode
+	t       *testing.T
+	network clustertest.Network
+	nodes   map[string]*testNode
+	// store is a client of "shop". It is given only the URL of node c, from which it learns the
+	// topology.
 	store    *client.Store
 	settings []string // in addition to the settings of all tests
 

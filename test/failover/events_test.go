@@ -51,7 +51,8 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		c.mustDo("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")
 		<-time.After(time.Second)
 
-		// Two followers lose contact with each other, which only gossip reveals.
+		// Two followers lose contact with each other. The leader can learn of this only through
+		// gossip.
 		c.network.CutLink("b", "c")
 		c.network.CutLink("c", "b")
 		<-time.After(25 * time.Second)
@@ -63,8 +64,9 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node B can connect to node C again", 1)
 		}
 
-		// A stopped node is reported as away, not as a broken link. After its restart, it logs what
-		// was committed meanwhile, exactly once.
+		// A stopped node is reported as away (offline), not as a broken link, so the only "cannot
+		// connect" events remain the two from above. After its restart, the node logs the events
+		// that were committed meanwhile, exactly once.
 		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
 		c.wantBrokenLinks("a")

@@ -8,7 +8,8 @@ import (
 )
 
 // hiLoRange is the response of GET /hilo/next: a range of numbers from which a client generates IDs
-// such as "orders/<number>-<ServerTag>".
+// such as "orders/<number>-<ServerTag>". ServerTag is normally the tag of the node. It is unrelated
+// to the request's parameter tag, which is the ID prefix.
 type hiLoRange struct {
 	Low, High int
 	ServerTag string
@@ -78,6 +79,8 @@ func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 	})
 }
 
+// Node A stays down, so the restarted node C can catch up only with B. The two are a majority,
+// which is enough for C to use its own tag again.
 func TestHiLo_RestartedNodeUsesItsTagAfterCatchingUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -54,6 +54,9 @@ func TestIsolatedNode_QueriesSucceedWithWarning(t *testing.T) {
 	})
 }
 
+// Each refusal comes within seconds, and names the unreachable nodes. A ping of another node needs
+// no quorum, and reports its error in the body. After healing, the first identity is 1, which shows
+// that the refused request has not consumed a number.
 func TestIsolatedNode_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

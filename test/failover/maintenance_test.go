@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
-// wantDrain requests the drain status of node tag from host. It checks whether the node is safe to
-// stop, and that the response contains texts.
+// wantDrain requests the drain status of the node with the given tag from host. It checks that
+// SafeToStop equals wantSafe, and that the response contains texts.
 func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
 	c.t.Helper()
 	body := c.mustDo(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
@@ -40,6 +40,9 @@ func (c *testCluster) wantMembers(name, want string) {
 // Draining prepares a node for being stopped. The node gives up the leadership, and moves to the
 // end of each group's members, so that clients prefer other nodes. It is not safe to stop while
 // clients still write to it, or while the other nodes would be left without a majority.
+//
+// The drain status also lists the node's databases. The state "OnlyHere" means that a database has
+// no member on another node.
 func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -78,6 +81,8 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	})
 }
 
+// With moveReplicas, draining also moves the node's replicas to other nodes. The disabled database
+// "two" cannot move, so the node is not safe to stop until that database is enabled.
 func TestDrain_MovesReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -112,6 +117,10 @@ func (c *testCluster) rebuild(host string) (join func() error) {
 	}
 }
 
+// "node replace" lets an empty node take the tag and the replicas of a lost one. It is refused
+// while the node is running, and may be requested twice. Each step of write adds a document and
+// stores the previous number of documents as the balance of accounts/1, so the final checks find
+// both lost inserts and a lost update.
 func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -26,6 +26,9 @@ func TestRemoveNode_WaitsForItsWrites(t *testing.T) {
 	})
 }
 
+// The database "two" is on B and C, and C is unreachable. Removing B is refused even with force,
+// because no other member of "two" could receive B's writes. Removing C succeeds, with a warning
+// that its unreplicated writes are lost.
 func TestRemoveNode_ReportsPossibleDataLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -48,6 +51,8 @@ func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
 	})
 }
 
+// While C is unreachable, demoting or removing B would leave A without a majority of the voters.
+// Both requests are refused, so the cluster can still commit. With force, the demotion is accepted.
 func TestMembers_ChangeThatLosesTheMajorityIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -110,7 +110,8 @@ func (c *testCluster) wantGroupAfter(d time.Duration, want string) {
 	}
 }
 
-// decisions returns the observer's decisions about the database, oldest first.
+// decisions returns the observer's decisions about the database "shop" as host reports them, oldest
+// first. Each is an action and the tag of a node, such as "Rehab B".
 func (c *testCluster) decisions(host string) string {
 	var response struct {
 		ObserverLog []struct{ Action, Node string }
@@ -164,8 +165,10 @@ func (c *testCluster) startWriter() (stop func() int) {
 	return func() int { close(quit); return <-count }
 }
 
-// A node is lost and replaced while a client writes. When it returns, it hands over its
-// unreplicated writes, and deletes its replica.
+// A node is lost and replaced while a client writes. The observer rotates B, which moves it to the
+// end of the members, and then moves it to rehab, adds A as its replacement, promotes A and removes
+// B. When B returns, it hands over its unreplicated document "only/b", which the replicas then have
+// in addition to the accounts, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	runObserverTest(t, shortTimeouts, func(c *testCluster) {
 		// These writes raise B's etag above any that B's next replica, at the end of the test, will
@@ -211,8 +214,9 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 	})
 }
 
-// startReplacementRace stops B, and returns once its replacement A has all documents, but a stale
-// index. Whichever of the two catches up first then stays in the group.
+// startReplacementRace stops B, and returns once its replacement A has all documents, but cannot be
+// promoted because its query index I is stale: indexing is stopped on A. Whichever of the two nodes
+// catches up first then stays in the group.
 func (c *testCluster) startReplacementRace() {
 	c.t.Helper()
 	c.stopWithUnreplicatedWrite("b")
@@ -240,6 +244,9 @@ func TestObserver_DropsReplacementIfLostNodeCatchesUpFirst(t *testing.T) {
 	})
 }
 
+// B returns, but its indexing is stopped, so A catches up first. A then has four documents: three
+// accounts, and B's unreplicated "only/b". With HardDeleteOnReplacement=false, B moves its files to
+// the directory Former instead of deleting them.
 func TestObserver_DropsReturningNodeIfReplacementCatchesUpFirst(t *testing.T) {
 	runObserverTest(t, append(slices.Clip(shortTimeouts), "--Cluster.HardDeleteOnReplacement=false"), func(c *testCluster) {
 		c.startReplacementRace()

@@ -59,6 +59,9 @@ var writeCases = map[string]struct {
 	"generated ID":        {createAccount("accounts/"), "/stats", `"CountOfDocuments":2,`, false},
 }
 
+// Node A replicates the write and goes down before it responds. The client retries on another node,
+// which responds from the write's receipt. The session's position, a token that identifies its last
+// write, therefore names node A.
 func TestRetry_ReturnsOriginalResponseOfReplicatedWrite(t *testing.T) {
 	for name, tt := range writeCases {
 		t.Run(name, func(t *testing.T) {
@@ -77,6 +80,9 @@ func TestRetry_ReturnsOriginalResponseOfReplicatedWrite(t *testing.T) {
 	}
 }
 
+// Node A runs the write while it is cut off, and goes down before it responds, so no other node has
+// a receipt. An idempotent write is repeated on another node. Any other write fails as uncertain,
+// and a retry after healing does not apply it a second time.
 func TestRetry_RepeatsUnreplicatedWriteOnlyIfIdempotent(t *testing.T) {
 	tiertest.Medium(t)
 	for name, tt := range writeCases {
@@ -131,9 +137,9 @@ func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	})
 }
 
-// Node c changes the document right after the write, and sends b the result at once. The write's
-// receipt is relayed only a second later, so the retry on b finds the write's effect but no
-// receipt.
+// The write runs on a, which then goes down, and which can replicate to c but not to b. Node c
+// changes the document right after the write, and sends b the result at once. It relays the write's
+// receipt only a second later, so the retry on b finds the write's effect but no receipt.
 func TestRetry_IsUncertainIfWriteArrivesBeforeItsReceipt(t *testing.T) {
 	for _, name := range []string{"put", "patch"} {
 		t.Run(name, func(t *testing.T) {

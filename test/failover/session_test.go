@@ -18,8 +18,8 @@ func countAccounts(t *testing.T, s *client.Session) (int, string, error) {
 	return len(all), stats.NodeTag, err
 }
 
-// wantCount checks that a query in s finds want accounts, and is served by the node with the tag
-// wantNode.
+// wantAccountCountFromNode checks that a query in s finds want accounts, and is served by the node
+// with the tag wantNode.
 func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 	t.Helper()
 	if n, node, err := countAccounts(t, s); n != want || node != wantNode || err != nil {
@@ -38,8 +38,8 @@ func saveAccount(t *testing.T, c *testCluster) *client.Session {
 }
 
 // B has missed a write, and A then goes down. The session that made the write skips B and reads
-// from C, and so does a session that was given its position. An unrelated session reads stale data
-// from B.
+// from C. So does a session that was given the first one's position, a token that identifies its
+// writes. An unrelated session reads stale data from B.
 func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -69,8 +69,8 @@ func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 	})
 }
 
-// Both nodes have the same number of writes, but different data, so a response cached from one node
-// must not be reused for the other.
+// Nodes A and B have the same number of writes, but different data, so a response cached from one
+// node must not be reused for the other.
 func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -29,7 +29,8 @@ func (c *testCluster) taskStatus(host, database, name string) job.TaskStatus {
 }
 
 // wantSameTasks checks that all nodes list the same tasks, and that the list contains want. It
-// compares only the part of the responses after the property HasLeader.
+// compares only the part of the responses after the property name HasLeader, because the part
+// before it has the tag of the responding node.
 func (c *testCluster) wantSameTasks(want string) {
 	c.t.Helper()
 	_, first, _ := strings.Cut(c.mustDo("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
@@ -42,7 +43,8 @@ func (c *testCluster) wantSameTasks(want string) {
 
 // When the owner of the expiration task is cut off, another node claims the task and continues its
 // count of processed documents, while the former owner stops deleting. After healing, the task
-// returns to its preferred node. With -v, the test logs how long the takeover took.
+// returns to its preferred node. Holder is the node that has claimed the task. With -v, the test
+// logs how long the takeover took.
 func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 	// lost is the owner that is cut off, and other a node that stays connected; a is the leader.
 	for lost, other := range map[string]string{"a": "b", "c": "a"} {

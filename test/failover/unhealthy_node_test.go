@@ -68,8 +68,8 @@ func (c *testCluster) wantLeaderChangeReason(host, want string) {
 	}
 }
 
-// propose commits a command that changes nothing to the Raft log, through the given node. It fails
-// if that takes longer than within.
+// propose commits a no-op command to the Raft log, through the given node: it sets the URL that
+// node C already has. It fails if that takes longer than within.
 func (c *testCluster) propose(host string, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
@@ -89,10 +89,11 @@ func (c *testCluster) save(id string, document any) (time.Duration, error) {
 	return time.Since(start), err
 }
 
-// Each case stalls the writes of the leader A to some of its files: all of them, those of the Raft
-// log (System), or those of the databases. The function work then starts a write that hangs, if
-// any. A hands over its leadership, unless it is blocked in a write to the Raft log, in which case
-// the others elect a new leader. A must not lead again until its disk recovers.
+// Each case stalls the writes of the leader A to some of its files: all files, the files of the
+// Raft log (System), or the files of the databases. Except in the idle case, the function work then
+// starts a write that hangs. A hands over its leadership, unless it is blocked in a write to the
+// Raft log, in which case the others elect a new leader. A must not lead again until its disk
+// recovers.
 func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 	run := func(name, stalledPathPart, wantReason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {

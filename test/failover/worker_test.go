@@ -170,8 +170,11 @@ func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 	}
 }
 
-// This test checks what docs/guides/queues.md says about failover. The owner is cut off while a
-// worker books a payment, and the next owner delivers the payment again.
+// This test checks what docs/guides/queues.md says about failover, with the example package queue.
+// A worker books a payment, that is, adds it to an account in a transaction. The subscription's
+// owner C is cut off during the booking, and the next owner delivers the payment again. With
+// ordinary transactions, each side of the partition then books it, even if the session waits for a
+// majority. With cluster-wide transactions, it is booked only once.
 func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs four clusters")

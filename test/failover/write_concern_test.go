@@ -21,7 +21,8 @@ const (
 )
 
 // send sends a request such as "PUT /path" with pairs of header names and values. If the response
-// has started an operation, send waits for it and returns its final state as the body.
+// has started an operation, send waits for it and returns its final state as the body, with the
+// status 200 if it has completed, and otherwise 500.
 func (c *testCluster) send(host, request, body string, header ...string) (status int, response string) {
 	method, path, _ := strings.Cut(request, " ")
 	r := httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body))
@@ -199,9 +200,10 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 }
 
 // prepareWriteSampleDatabases creates two databases on A and B, both with the write concern
-// Majority. The database name has everything that writeSamples needs. The database name+"-empty" is
-// for the route that creates the Northwind sample data, which needs an empty database. It returns a
-// replacer for the placeholders in the samples.
+// Majority. The first has the given name, and everything that writeSamples needs. The second has
+// that name with the suffix "-empty", and is for the route that creates the Northwind sample data,
+// which needs an empty database. The function returns a replacer for the placeholders in the
+// samples.
 func (c *testCluster) prepareWriteSampleDatabases(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
@@ -221,6 +223,9 @@ func (c *testCluster) prepareWriteSampleDatabases(name string) *strings.Replacer
 	return strings.NewReplacer("{db}", name, "{vector}", put.ChangeVector, "{recording}", string(recording))
 }
 
+// Every sample is acknowledged in the database "healthy", while both replicas are connected. In the
+// database "broken", which gets the samples after B is cut off, each must time out with an unknown
+// outcome.
 func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: loads the sample data twice")
@@ -250,6 +255,9 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	})
 }
 
+// C is in rehab, but still counts toward the majority of two. Requests with the same header
+// Rookery-Write-Id are retries of one write. The write "w/2" is acknowledged only once a second
+// replica has it.
 func TestWriteConcern_RetryWaitsForMajorityThatIncludesRehabs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -28,9 +28,13 @@ func (r *testRun) openStore() *client.Store {
 }
 
 // addWithClient is like addToSet, but uses the Go client, which fails over and retries
-// automatically. A save that is applied twice shows up as a duplicate if the server generates the
-// ID, and as a conflict with itself otherwise. If the ID is known, addWithClient then checks that
-// it can read its own write.
+// automatically. If the server generates the ID, a save that is applied twice shows up as a
+// duplicate element. Otherwise the second attempt conflicts with the first, and the checker finds
+// an element whose save was refused. If the ID is known, addWithClient then checks that it can read
+// its own write.
+//
+// The routing key only spreads the saves over the nodes. The Go client decides which node gets a
+// key, so the operation is recorded for "any node".
 func addWithClient(ctx context.Context, c *workloadClient) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

@@ -58,8 +58,9 @@ func toTxn(op Op, begin, end int) isolation.Txn {
 	return txn
 }
 
-// findLostAppends reports acknowledged appends that are missing from a final read. The cycle search
-// cannot find an append that was never read.
+// findLostAppends reports acknowledged appends that are missing from a final read. isolation.Check
+// cannot find them, because it orders the appends by the lists that were read, and these appends
+// may be in none.
 func findLostAppends(ops []Op, final Op, found findings) {
 	for _, op := range ops {
 		for _, key := range sortedKeys(op.Writes) {

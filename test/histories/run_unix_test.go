@@ -35,8 +35,9 @@ const (
 	// writesMin is the number of writes that each workload must get acknowledged after each fault.
 	// A history with little activity proves nothing.
 	writesMin = 20
-	// groupSteps is the number of steps after which a workload switches to new keys, because the
-	// checkers take more than linear time.
+	// groupSteps is the number of steps after which a workload switches to a new group of keys,
+	// because the checkers take more than linear time. A step is one call of workload.step by any
+	// client.
 	groupSteps = 300
 )
 

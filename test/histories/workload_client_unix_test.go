@@ -28,7 +28,7 @@ type workloadClient struct {
 
 // runSteps performs steps of the workload until ctx is done, and switches to another node after an
 // error. The injected faults can cause timeouts and unavailability, but not the status 400 or 500,
-// which fails the test.
+// so a response with either status fails the test.
 func (c *workloadClient) runSteps(ctx context.Context) {
 	for ctx.Err() == nil {
 		c.group = c.run.groupName(c.run.steps.Add(1))
@@ -68,6 +68,8 @@ func (c *workloadClient) withRequestTimeout(ctx context.Context) (context.Contex
 // uniqueNumber returns a number that is unique within the run.
 func (c *workloadClient) uniqueNumber() int { return int(c.lastNumber.Add(1)) }
 
+// documentID returns the document ID for a key of the current group. The workloads also use it as
+// the key of a compare-exchange value.
 func (c *workloadClient) documentID(key string) string { return c.group + "/" + key }
 
 // pickKeys returns n distinct random keys.
@@ -99,13 +101,14 @@ func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 	c.run.history = append(c.run.history, op)
 }
 
-// sendRaftRequest sends a request that is committed through Raft, and records op. send returns the
-// log index of the write, or 0 for a conflict.
+// sendRaftRequest sends a request that is committed through Raft, and records op. The function send
+// returns the Raft index of the write, or 0 for a conflict. If the first attempt fails with
+// nodes.ErrDown, the request was never sent, and nothing is recorded.
 //
 // A request that gets no response is usually retried on other nodes with the same request ID. If it
-// were applied twice, it would conflict with itself, and the checkers would find a write that took
-// effect although it was refused. Some requests are repeated even though they got a response, and
-// must get the same one.
+// were applied twice, the second attempt would conflict with the first, and the checkers would find
+// a write that took effect although it was refused. Some requests are repeated even though they got
+// a response, and must get the same response again.
 func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
 	requestID := fmt.Sprint("request-", c.uniqueNumber())
 	attempt := func() (int64, error) {

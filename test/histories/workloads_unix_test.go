@@ -15,8 +15,10 @@ import (
 
 // workload defines what several concurrent clients do, and how their history is checked.
 type workload struct {
-	name            string
-	step, read      action // step is the action that each client repeats, and read reads all keys of a key group.
+	name string
+	// step is the action that each client repeats. The action read reads all keys of a key group,
+	// for the final check.
+	step, read      action
 	check           func([]histories.Op) []histories.Anomaly
 	survivesLoss    bool          // acknowledged writes must survive the permanent loss of one node
 	convergeTimeout time.Duration // how long final reads may be stale
@@ -85,7 +87,7 @@ func readDocuments(ctx context.Context, c *workloadClient) error {
 	return err
 }
 
-// loadNumbers calls load, and records it as a read.
+// loadNumbers loads the documents with the given keys, and records a read of the number in each.
 func (c *workloadClient) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	op := c.beginOp()
 	docs, err := c.load(ctx, keys)
@@ -145,7 +147,8 @@ func transfer(ctx context.Context, c *workloadClient) error {
 	return c.save(ctx, op, commands)
 }
 
-// compareExchangeValue is a compare-exchange value, or the response to a change of one.
+// compareExchangeValue is a compare-exchange value, or the response to a change of one. Index is
+// the Raft index of the value's last write.
 type compareExchangeValue struct {
 	Key        string
 	Index      int64

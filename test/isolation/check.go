@@ -35,14 +35,17 @@ type checker struct {
 	found    []Anomaly
 }
 
-// edge is a dependency: the transaction under whose index the edge is stored in checker.edges must
-// precede the transaction with the index edge.to.
+// edge is a dependency between two transactions: an edge in checker.edges[i] means that transaction
+// i must precede transaction edge.to. key names the list that causes the dependency.
 type edge struct {
 	to   int
 	kind edgeKind
 	key  string
 }
 
+// edgeKind is the reason why one transaction must precede another. Its value is the phrase that
+// joins the two in the evidence of an anomaly, as in "T1 was read by T2". See buildGraph for the
+// kinds that follow from the lists.
 type edgeKind string
 
 const (
@@ -67,7 +70,7 @@ func (c *checker) findWriters() {
 }
 
 // forEachRead calls fn for each read of a committed transaction. reader is the index of the
-// transaction, and list is what it read, without its own appends.
+// transaction in c.txns, and list holds the numbers that it read, without its own appends.
 func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 	for i, t := range c.txns {
 		if t.Aborted {

@@ -8,7 +8,8 @@ import (
 	"net/url"
 )
 
-// clusterWideSession implements a cluster-wide session over raw HTTP, as the official clients do.
+// clusterWideSession implements a cluster-wide session over raw HTTP, as RavenDB's official clients
+// do.
 type clusterWideSession struct {
 	h         *harness
 	documents map[string]*clusterWideDocument
@@ -25,7 +26,8 @@ func (h *harness) newClusterWideSession() *clusterWideSession {
 	return &clusterWideSession{h: h, documents: map[string]*clusterWideDocument{}}
 }
 
-// request sends a request and returns the response status.
+// request sends a request to the database "lists", with the JSON of in as its body, and decodes the
+// response into out. It returns the response status, or 0 if there was no response.
 func (s *clusterWideSession) request(method, path string, in, out any) int {
 	s.h.t.Helper()
 	body, err := json.Marshal(in)
@@ -48,7 +50,8 @@ func (s *clusterWideSession) request(method, path string, in, out any) int {
 	return resp.StatusCode
 }
 
-// load returns the document id. Only the first call for an ID reads it from the server.
+// load returns the document with the given ID. Only the first call for an ID reads it from the
+// server.
 func (s *clusterWideSession) load(id string) *clusterWideDocument {
 	s.h.t.Helper()
 	if d := s.documents[id]; d != nil {
@@ -70,14 +73,14 @@ func (s *clusterWideSession) load(id string) *clusterWideDocument {
 	return d
 }
 
-// put adds a command that stores document. It succeeds only if the stored document still has the
-// change vector vector or, if vector is nil, does not exist.
+// put adds a command that stores document. The command succeeds only if the stored document still
+// has the given change vector or, if vector is nil, does not exist.
 func (s *clusterWideSession) put(id string, vector *string, document any) {
 	s.commands = append(s.commands, map[string]any{"Type": "PUT", "Id": id, "OriginalChangeVector": vector, "Document": document})
 }
 
-// addFailingCommand makes the next save fail, with a compare-exchange command that expects an index
-// for a key that does not exist.
+// addFailingCommand makes the next save fail. It adds a compare-exchange command that expects a key
+// that does not exist to have been written at the Raft index 7.
 func (s *clusterWideSession) addFailingCommand() {
 	s.commands = append(s.commands, map[string]any{"Type": "CompareExchangePUT", "Id": "none", "Index": 7, "Document": map[string]any{"Object": 1}})
 }

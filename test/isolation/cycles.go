@@ -89,9 +89,9 @@ func (c *checker) findAcyclic() []bool {
 	return acyclic
 }
 
-// classifyCycle searches for a path that closes a cycle with the edge e, which leaves the
-// transaction from. It returns the kind of anomaly, and the path from e.to back to from, which is
-// nil if there is none.
+// classifyCycle searches for a path that closes a cycle with the edge e, which starts at the
+// transaction with the index source. It returns the kind of anomaly, and the path from e.to back to
+// source, which is nil if there is none.
 //
 // The kinds of edge in a cycle determine the anomaly, so the search allows as few kinds as possible
 // at first:
@@ -112,7 +112,7 @@ func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 		if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
 			return RealTime, path
 		}
-		return "", nil // a cycle with an anti-dependency is found when the search starts at that edge
+		return "", nil // a cycle with a readWrite edge is found when the search starts at that edge
 	}
 	if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
 		switch {
@@ -135,7 +135,8 @@ func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 // shortestPath returns a shortest path that uses only the given kinds of edge, or nil if there is
 // none.
 func (c *checker) shortestPath(from, to int, kinds ...edgeKind) []edge {
-	// the edge by which each transaction was reached, reversed: its field to is the predecessor
+	// parent holds the edge by which each transaction was reached, reversed: edge.to is the
+	// predecessor on the path.
 	parent := map[int]edge{from: {}}
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]

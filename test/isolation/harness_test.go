@@ -40,7 +40,9 @@ const (
 	snapshotSession   mode = "snapshot session"
 )
 
-// list is a document that holds a list; item is a document that holds one element of a set.
+// list is a document that holds a whole list. item is a document that holds one number: an element
+// of a list that is stored as a set (see harness.isSet), or the value of x or y in the tests with
+// several nodes.
 type (
 	list struct{ Values []int }
 	item struct{ Value int }
@@ -86,7 +88,9 @@ type openTxn struct {
 	txn         isolation.Txn
 }
 
-// begin starts a transaction with a session of the harness's mode.
+// begin starts a transaction with a session of the harness's mode. The session has no limit on its
+// number of requests (MaxRequests is -1). In the modes singleRequest and clusterSession, it is an
+// ordinary session.
 func (h *harness) begin(name string) *openTxn {
 	h.t.Helper()
 	tx := &openTxn{h: h, clusterWide: h.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: h.tick()}}
@@ -104,8 +108,10 @@ func (h *harness) begin(name string) *openTxn {
 	return tx
 }
 
-// isSet reports whether a list is stored as one document per element, rather than as a single
-// document. A single request can append to such a list without reading it.
+// isSet reports whether the list key is stored as a set, that is, as one document per element
+// rather than as a single document. A transaction can append to a set without reading it. Keys that
+// start with isolation.SetPrefix are always sets. In the mode singleRequest all lists are sets,
+// because one request cannot both load a document and save it.
 func (h *harness) isSet(key string) bool {
 	return h.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
@@ -138,7 +144,8 @@ func (tx *openTxn) read(keys ...string) {
 	}
 }
 
-// readAtOnce reads all keys with one request.
+// readAtOnce reads the lists with the given keys in one request, and records that request in the
+// history as a transaction of its own.
 func (tx *openTxn) readAtOnce(keys []string) {
 	tx.h.t.Helper()
 	s := tx.h.store.Session()
@@ -173,8 +180,9 @@ func (tx *openTxn) valuesInWriteOrder(s *client.Session, rows []*item) (values [
 	return values
 }
 
-// writeOrderPattern matches the number in a change vector that grows with each write: the etag, or
-// the Raft index.
+// writeOrderPattern matches the number in a change vector that grows with each write: the etag
+// after "A:", where A is the tag of the only node, or the Raft index of a cluster-wide transaction
+// after "RAFT:".
 var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
 // append adds value to the list key, as a change that commit saves.
@@ -211,7 +219,9 @@ func (tx *openTxn) appendToDocument(id string, value int) {
 	doc.Values = append(doc.Values, value)
 }
 
-// commit saves the transaction, and reports whether it succeeded.
+// commit saves the transaction, records it in the history, and reports whether it succeeded. In the
+// mode singleRequest, the transaction counts as beginning only now, because the save is its only
+// request.
 func (tx *openTxn) commit() bool {
 	tx.h.t.Helper()
 	if tx.h.mode == singleRequest {
@@ -229,8 +239,9 @@ func (tx *openTxn) commit() bool {
 	return !tx.txn.Aborted
 }
 
-// commitFailing commits the transaction together with a command that the server rejects. It adds
-// such a command to both sessions, of which commit saves the one that belongs to the mode.
+// commitFailing commits the transaction together with a command that the server rejects, and checks
+// that the commit fails. It adds such a command to both tx.session and tx.clusterWide; commit saves
+// only the one of the two that the mode uses.
 func (tx *openTxn) commitFailing() {
 	tx.h.t.Helper()
 	tx.clusterWide.addFailingCommand()

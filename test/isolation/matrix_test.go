@@ -18,6 +18,8 @@ func isError[E error](err error) bool {
 	return ok
 }
 
+// setKey is the key of a list that is stored as a set in every mode (see harness.isSet). Where the
+// tests need a second set, they use the key isolation.SetPrefix+"r".
 const setKey = isolation.SetPrefix + "s"
 
 // scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode

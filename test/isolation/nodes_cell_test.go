@@ -15,7 +15,8 @@ import (
 const nodeA, nodeB, nodeC = 0, 1, 2
 
 // cell is the fixture for one cell of the multi-node table in docs/isolation.md: one anomaly in one
-// mode. It has its own documents x and y, which start at 0.
+// mode. It has its own documents x and y, which start at 0. All cells share one cluster, so each
+// has its own collection, whose name is also the prefix of the cell's document IDs.
 type cell struct {
 	*nodes.Cluster
 	t          *testing.T
@@ -91,6 +92,7 @@ func (c *cell) read(node int) [2]int {
 	return xy
 }
 
+// tryRead is like read, but returns the error of a failed load. A missing document reads as 0.
 func (c *cell) tryRead(ctx context.Context, node int) (xy [2]int, err error) {
 	if c.mode == singleRequest {
 		docs, err := c.Load(ctx, node, c.id("x"), c.id("y"))
@@ -204,7 +206,8 @@ func (tx *transaction) addFailingWrite() *transaction {
 	return tx
 }
 
-// commit saves the transaction, and reports whether it succeeded.
+// commit saves the transaction, and reports whether it succeeded. Any error other than a
+// concurrency conflict also fails the test.
 func (tx *transaction) commit() bool {
 	var err error
 	if tx.session == nil {

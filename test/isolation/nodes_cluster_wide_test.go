@@ -29,10 +29,13 @@ func wantRefusal(t *testing.T, operation string, err error, reason string) {
 	}
 }
 
-// A node that is cut off refuses every kind of linearizable read, and gives the reason. It serves
-// them again as soon as Raft traffic is restored, even while document replication is still cut,
-// because it gets the transaction from the Raft log. The entry "RAFT:" in a change vector shows
-// that the response reflects the transaction.
+// A node that is cut off refuses every kind of linearizable read, and gives the reason. While C is
+// cut off, the test creates x on A with a cluster-wide transaction. The reads load x, or its atomic
+// guard, which is the compare-exchange value "rvn-atomic/x".
+//
+// C serves the reads again as soon as Raft traffic is restored, even while document replication is
+// still cut, because it gets the transaction from the Raft log. The entry "RAFT:" in a change
+// vector shows that the response reflects the transaction.
 func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Settings: []string{"--Cluster.OperationTimeoutInSec=1"}})
@@ -71,7 +74,8 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 // A new replica that is still catching up refuses cluster-wide loads and saves. It already knows,
 // from the Raft log, the atomic guards of documents that it does not have yet; a guard is the
 // compare-exchange value that records the last cluster-wide write of a document. A session would
-// mistake those documents for deleted, and overwrite them.
+// mistake those documents for deleted, and overwrite them. The refusals end when the replica has
+// become a member of its database group.
 func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})
@@ -94,6 +98,10 @@ func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	}
 }
 
+// A write that is repeated on another node with the same request ID (the parameter raft-request-id)
+// is applied only once, and gets the same response. The test uses the request IDs 1 to 4. The write
+// with ID 2 is rejected, because its index=0 requires that the compare-exchange value k does not
+// exist yet.
 func TestClusterWide_RetryOnAnotherNodeGetsSameResponse(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{})

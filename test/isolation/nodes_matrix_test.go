@@ -87,7 +87,10 @@ var attempts = map[isolation.Kind]func(c *cell) bool{
 		if c.mode != clusterSession {
 			return c.read(reader)[0] == 0
 		}
-		ctx, cancel := context.WithTimeout(c.t.Context(), 100*time.Millisecond) // the load waits for a majority
+		// A cluster-wide load waits for a majority, which the isolated reader cannot reach, so give
+		// up early. Then restore Raft traffic, but not replication, and read again. Neither read
+		// may return the old x.
+		ctx, cancel := context.WithTimeout(c.t.Context(), 100*time.Millisecond)
 		defer cancel()
 		xy, err := c.tryRead(ctx, reader)
 		c.cutReplication()
@@ -102,8 +105,9 @@ func (c *cell) reset() {
 	c.converge()
 }
 
-// commitConcurrently commits two transactions while replication is cut, and returns the final
-// values of x and y.
+// commitConcurrently commits two transactions while replication is cut, and returns the values of x
+// and y after the nodes have converged. The first commit must succeed; the second may fail with a
+// concurrency conflict.
 func (c *cell) commitConcurrently(first, second *transaction) [2]int {
 	c.cutReplication()
 	first.mustCommit()

@@ -33,9 +33,13 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	wantValueOne(t, c, nodeC, "x")
 }
 
-// A new replica must have the writes of all members before it is promoted. C is cut off from B, so
-// it gets B's write only through A. A member sends its own writes before it relays those of other
-// nodes, so having all of A's own writes is not enough.
+// A new replica must have the writes of all members before it is promoted. Nodes A and B each write
+// a document whose ID is the node's tag. C is cut off from B, so it gets B's write only through A.
+// A member sends its own writes before it relays those of other nodes, so having all of A's own
+// writes is not enough.
+//
+// A replica refuses cluster-wide loads until it is a member, so the test uses such a load to detect
+// the promotion.
 func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})

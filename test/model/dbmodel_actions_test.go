@@ -83,9 +83,11 @@ func (g *generator) idAndCollection() (id, collection string) {
 func pick[T any](source randomSource, choices ...T) T { return choices[source.IntN(len(choices))] }
 
 // documentText draws the JSON of a document, of random size. Its first property is always "n",
-// which the model of a patch relies on. If a document without a collection has an expiration or
-// refresh time, its metadata starts with the arbitrary property "own", because the text of each
-// time begins with a comma.
+// which the model of a patch relies on.
+//
+// The metadata may have the properties @expires and @refresh. scheduleProperty returns them with a
+// leading comma, so another property must precede them. That is @collection or, in a document
+// without a collection, the arbitrary property "own".
 func (g *generator) documentText(collection string) string {
 	pad := pick(g, 0, 3, 60, 60, 900, 9000)
 	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, g.IntN(1e6), strings.Repeat("lorem ", pad/6))
@@ -276,6 +278,8 @@ func (g *generator) applyClusterTx() action {
 	}}
 }
 
+// collectionForID returns the collection of an ID that idAndCollection can draw. The first letter
+// of the ID determines it.
 func collectionForID(id string) string {
 	return map[byte]string{'u': "Users", 'o': "Orders", 'O': "Orders", 'x': docstore.EmptyCollection}[id[0]]
 }
@@ -283,8 +287,8 @@ func collectionForID(id string) string {
 func (g *generator) attachmentName() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
 // attachmentContent draws from a small set of contents, so that they often repeat. The longest one
-// exceeds the buffer of an upload, so part of it is written to the database before its command
-// runs.
+// exceeds the 4*bundle.ChunkBytes that database.Uploads reads into memory at a time, so part of it
+// is written to the database before its command runs.
 func (g *generator) attachmentContent() string {
 	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if g.IntN(20) == 0 {
@@ -421,10 +425,13 @@ func applyCounterOp(counters map[string]int64, op counter.Op) {
 	}
 }
 
+// minute is one minute in the unit of timeseries.Instant, which is milliseconds.
 const minute = timeseries.Instant(60_000)
 
-// seriesStart is a full hour, several hours before the first action, so that policies see both
-// expired entries and incomplete intervals.
+// seriesStart is the earliest timestamp of the drawn time series entries. It is exactly on the
+// hour, and about four hours before the generator's clock starts. The entries span 400 minutes, so
+// the time series policies (see levels) meet both entries that are past their retention and rollup
+// frames that have not ended yet.
 const seriesStart = timeseries.Instant(1_699_984_800_000)
 
 func (g *generator) timestamp() timeseries.Instant {
@@ -585,7 +592,9 @@ func (g *generator) patch() action {
 	}}
 }
 
-// batch draws several actions that run as one batch, sometimes with a read set.
+// batch draws several actions that run atomically as one database.Batch. Half of the batches have a
+// read set: a description of what the client has read, which makes the batch fail if any of it has
+// changed. See readSetChanged for the values of readKind.
 func (g *generator) batch() action {
 	cmd := &database.Batch{}
 	combined := action{cmd: cmd}

@@ -34,14 +34,17 @@ type modelVersion struct {
 
 func (m *dbModel) inConflict(id string) bool { return m.conflicts[strings.ToLower(id)] != nil }
 
-// remoteWrite is a write by another replica. Sending it again sends the same data. An empty text is
-// a delete.
+// remoteWrite is a write by another replica. It holds all data of the write, so that the generator
+// can repeat it exactly, as replication may do. An empty text is a delete.
 type remoteWrite struct {
 	number            int // the sequence number among all remote writes
 	id, replica, text string
 }
 
-// addConflict draws a remote write: usually a new one, and sometimes a repeat of the last.
+// addConflict draws a remote write: usually a new one, and sometimes a repeat of the last. The
+// write's change vector has a single entry, for the replica B or C, so it is concurrent with any
+// local version. The database ID in that entry is the replica's tag, padded with digits to 22
+// characters.
 func (g *generator) addConflict() action {
 	if g.IntN(4) > 0 || g.lastRemote.number == 0 {
 		id, collection := g.idAndCollection()

@@ -30,8 +30,9 @@ type recordedRun struct {
 	finalGenerator generator // the generator after the last action
 }
 
-// recordRun runs actions drawn from seed. Every third seed uses encryption, and every second one
-// compression.
+// recordRun runs actionCount actions drawn from seed, with occasional flushes and syncs between
+// them. Every second seed compresses all documents, every third uses encryption, and every fourth
+// purges the revisions of a deleted document.
 func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	t.Helper()
 	run := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
@@ -73,8 +74,8 @@ func (r *recordedRun) addState(h *harness) {
 // once the database has cleaned up in the background.
 //
 // A crash image is the disk as one power cut leaves it. ROOKERY_CRASH_IMAGES is the number of
-// images that the storage layer tests, and this test uses a fiftieth of that number.
-// ROOKERY_CRASH_SEED selects the first history.
+// images that the storage layer tests. This test uses a fiftieth of that number, if that is more
+// than its default. ROOKERY_CRASH_SEED selects the first history.
 func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 300
@@ -94,9 +95,12 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// checkRecovery opens the disk image after a power cut at operation op, checks that it holds an
-// allowed state, and continues the history on it. A state is allowed if it includes every action
+// checkRecovery opens the disk image after a power cut at disk operation op, checks that it holds
+// an allowed state, and continues the history on it. A state is allowed if it includes every action
 // that was acknowledged before the power cut, and no action that had not started.
+//
+// For about one image in four, checkRecovery finally deletes all documents and revisions, and
+// checks that nothing is left, such as attachment content that the power cut has leaked.
 func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	crashSeed := random.Uint64()
@@ -122,8 +126,8 @@ func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, 
 	}))
 	h.actionLog = append(h.actionLog, name)
 	h.gen.lastClusterTxIndex, h.gen.now, h.gen.lastRemote = h.model.lastClusterTxIndex, r.finalGenerator.now, r.finalGenerator.lastRemote
-	// The jobs must finish the work that the power cut interrupted, and must not repeat work that
-	// was committed.
+	// The expiration, refresh and rollup jobs must finish the work that the power cut interrupted,
+	// and must not repeat work that was committed.
 	h.runBackgroundJobs()
 	for range 3 {
 		h.runAlone(h.gen.next())

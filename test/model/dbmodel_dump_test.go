@@ -85,7 +85,8 @@ func (dump *dumper) document(id string) error {
 	return dump.extensions(id, doc.Extensions.Attachments)
 }
 
-// extensions dumps the extensions of a document with the given attachment list.
+// extensions dumps the attachments, counters and time series of the document id. attachments is the
+// document's encoded list of its attachments.
 func (dump *dumper) extensions(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
 	if err != nil {
@@ -292,6 +293,8 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 	}))
 }
 
+// countEntries returns the number of rows of the table, or of entries of the tree, with the given
+// name. A table stores its rows in sections, so tx.Sections finds the tables.
 func countEntries(tx *storage.ReadTx, name string) uint64 {
 	if sections, ok := tx.Sections(name); ok {
 		return sections.State().Rows

@@ -17,8 +17,9 @@ import (
 // This file exports the database in the middle of a history, and continues the history in a new
 // database into which the export was imported.
 
-// cloneAsImported returns the model of an imported copy. It has no record of deletes, remote writes
-// or cluster-wide transactions.
+// cloneAsImported returns the model of a new database into which m was imported. That database has
+// no tombstones, because importing the delete of a missing document leaves none, and no record of
+// earlier remote writes or cluster-wide transactions.
 func (m *dbModel) cloneAsImported() *dbModel {
 	c := m.clone()
 	c.tombstones, c.remoteSeen, c.lastClusterTxIndex, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
@@ -62,7 +63,8 @@ func (h *harness) migrate() {
 }
 
 // exportAndImport copies one database into another through an export file. The file holds
-// everything except documents in conflict and the data that the cluster stores.
+// everything except documents in conflict and the data that the cluster stores. Here, dump is the
+// package that defines export files; it has nothing to do with the text dumps of these tests.
 func exportAndImport(from, to *database.DB, now time.Time) (transfer.Report, error) {
 	ctx := context.Background()
 	options := dump.DefaultOptions()

@@ -42,7 +42,8 @@ type harness struct {
 	actionLog  []string // descriptions of the recent actions, for failure messages
 }
 
-// leasedSnapshot is a lease, and the dump that its snapshot must keep showing.
+// leasedSnapshot is the token of a lease, which keeps a snapshot of the database open, and the dump
+// that this snapshot must keep showing.
 type leasedSnapshot struct{ token, dump string }
 
 // modelOptions returns smallOptions with a clock that never repeats, because an import identifies
@@ -105,7 +106,8 @@ func (h *harness) prepare(a action) (cleanup func()) {
 }
 
 // applyToModel applies an action to the model. err is the database's result for the same action,
-// and the model must agree on whether it fails.
+// and the model must agree on whether it fails. An internal error or corruption never counts as an
+// expected failure.
 func (h *harness) applyToModel(a action, err error) {
 	h.t.Helper()
 	after := h.model.clone()
@@ -132,8 +134,9 @@ func (h *harness) runAlone(a action) {
 // make the database merge them, it blocks the writer, queues the actions one after another, and
 // then releases the writer.
 //
-// An action that the database rejects before queuing it is checked against the state before all of
-// them.
+// The database may reject an action before queuing it. At that time none of the queued actions has
+// run, so the rejection is checked against the model at once. The action's cmd is then set to nil,
+// to mark it as checked.
 func (h *harness) runInOneGroupCommit(actions []action) {
 	h.t.Helper()
 	errs := make([]error, len(actions))
@@ -294,8 +297,10 @@ func (h *harness) deleteAll() {
 
 // All commands, run singly, in batches or in one group commit, leave the database equal to the
 // model. This holds under any settings, across restarts and compactions, and for readers of old
-// snapshots. rapid runs the function with the empty name after every step, and prints how to
-// reproduce a failure.
+// snapshots.
+//
+// In the map that is passed to t.Repeat, the key "" marks the check that rapid runs after every
+// step. On a failure, rapid prints how to reproduce it.
 func TestDatabase_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
@@ -347,7 +352,8 @@ func TestDatabase_ReplayReproducesRecordedHistory(t *testing.T) {
 // time of the replay.
 var revisionStatePattern = regexp.MustCompile(`revised \w+, saved \w+`)
 
-// replayableLines returns the lines of a dump that a replay must reproduce.
+// replayableLines returns the lines of a dump that a replay must reproduce. It omits the lines with
+// etags and change vectors, in which a colon directly follows "document" or "counter".
 func replayableLines(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		for _, kind := range []string{"document ", "  counter ", "  series "} {

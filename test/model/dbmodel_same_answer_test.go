@@ -37,13 +37,13 @@ func (v variant) apply(h *harness) {
 }
 
 // TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants, and compares
-// the dump after every tenth step with the dump of the plain variant. Mapping, encryption,
+// the dump after every tenth step with the dump of the plain variant. Memory mapping, encryption,
 // compression and the randomly chosen journal size must not change any result, including etags and
 // change vectors.
 //
 // A run is one history under one variant. ROOKERY_SAME_ANSWER_RUNS is the number of runs that the
-// storage layer tests; this test uses a quarter of that number. ROOKERY_SAME_ANSWER_SEED selects
-// the first history.
+// storage layer tests. This test uses a quarter of that number, if that is more than its default.
+// ROOKERY_SAME_ANSWER_SEED selects the first history.
 func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const steps = 120

@@ -21,7 +21,8 @@ type dbModel struct {
 	conflicts  map[string]*modelConflict
 	revisions  map[string][]modelRevision // by lower-case ID, oldest first
 	tombstones map[string]string          // the original ID, by lower-case ID
-	remoteSeen map[remoteKey]int          // the number of the last write seen from each other replica
+	// for each document and remote replica, the remoteWrite.number of the last write that was seen
+	remoteSeen map[remoteKey]int
 	// writeCount is the number of writes so far. It numbers the versions of documents, in place of
 	// etags.
 	writeCount int
@@ -139,7 +140,8 @@ func (d *modelDocument) revision() modelRevision {
 	return r
 }
 
-// hasRevision reports whether the given write of a document has a revision.
+// hasRevision reports whether a revision of the document key saves the state with the given
+// modelDocument.version.
 func (m *dbModel) hasRevision(key string, version int) bool {
 	return slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == version })
 }

@@ -6,7 +6,7 @@
 // different storage options (dbmodel_same_answer_test.go).
 //
 // The contents are compared as dumps. In this package, a dump is a text with one line per item
-// (dbmodel_dump_test.go), not an export file.
+// (dbmodel_dump_test.go), not an export file. The key of a document is its ID in lower case.
 //
 // Start at TestDatabase_MatchesModel (dbmodel_harness_test.go). The model is in dbmodel_test.go.
 package model

@@ -63,7 +63,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 }
 
 // countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
-// how many had started.
+// how many had started. For each command, ackedAt and startedAt hold the number of disk operations
+// that had happened when it was acknowledged and when it started.
 func countAckedAndStarted(ackedAt, startedAt []int, op int) (numAcked, numStarted int) {
 	for i := range ackedAt {
 		if ackedAt[i] <= op {
@@ -87,8 +88,8 @@ func mustRapid(t rapid.TB, err error) {
 	}
 }
 
-// blocker is a command that stops in the middle of its batch until it is released, so that a test
-// can fill the queue.
+// blocker is a command that stops in the middle of its group commit until release is closed, so
+// that a test can fill the database's write queue. It closes started when it begins to wait.
 type blocker struct {
 	once             sync.Once
 	started, release chan struct{}

@@ -45,7 +45,7 @@ type Cluster struct {
 
 // nodeState holds the state of a node that survives its restarts.
 type nodeState struct {
-	publicURL, publicTCP string // addresses of the node's proxies
+	publicURL, publicTCP string // the node's proxies: the URL for clients, and the host and port for other nodes
 	settings             []string
 	log                  *os.File
 	disk                 *errorfs.FS              // injects disk faults; used only by an in-process node
@@ -54,7 +54,7 @@ type nodeState struct {
 
 // instance is a running node.
 type instance struct {
-	http, tcp string      // listen addresses
+	http, tcp string      // the addresses on which the node listens for clients and for other nodes
 	process   *os.Process // nil for an in-process node
 	kill      func()
 	// starts a graceful shutdown of the process; nil for an in-process node
@@ -200,7 +200,8 @@ func (c *Cluster) Restart(node int) {
 	c.nodes[node].running.Store(start(&c.nodes[node]))
 }
 
-// Kill stops a node abruptly, if it is running.
+// Kill stops a node abruptly, if it is running. A process gets SIGKILL. An in-process node only
+// looks crashed to other nodes and clients: it still closes its data directory cleanly.
 func (c *Cluster) Kill(node int) {
 	if previous := c.nodes[node].running.Swap(&instance{}); previous.kill != nil {
 		previous.kill()

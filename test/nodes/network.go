@@ -111,15 +111,17 @@ func (n *network) Break(traffic Traffic) {
 	})
 }
 
-// close waits for all goroutines. The caller must have closed the listeners and stopped the nodes.
+// close closes all relayed connections, and waits for the network's goroutines. The listeners must
+// already be closed, and the nodes stopped.
 func (n *network) close() {
 	n.update(func() { n.closed = true })
 	n.Break(Everything)
 	n.goroutines.Wait()
 }
 
-// serve relays the connections of l to the address that target returns, until l is closed. traffic
-// is Clients for an HTTP listener.
+// serve runs a proxy of a node: it relays the connections of l to the address that target returns,
+// until l is closed. target returns "" while the node is down. traffic is Clients if l accepts HTTP
+// clients, and Everything if it accepts other nodes.
 func (n *network) serve(l net.Listener, node int, traffic Traffic, target func() string) {
 	n.update(func() { n.nodes[l.Addr().String()] = node })
 	n.goroutines.Go(func() {

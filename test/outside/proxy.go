@@ -25,10 +25,11 @@ type Proxy struct {
 // Cut specifies where a connection breaks. It breaks only the first connection that it matches, and
 // the zero Cut breaks none.
 //
-// A turn is one request or one response, that is, a run of traffic in one direction. The field Turn
-// breaks the connection in the middle of the first read of the turn with that number. The field
-// Bytes breaks it in the middle of the read that brings the total to that many bytes. Both count
-// from 1, starting at the call of SetCut.
+// A turn is one request or one response, that is, a run of traffic in one direction. The proxy
+// reads the traffic in chunks. The field Turn breaks the connection at the first chunk of the turn
+// with that number, and the field Bytes at the chunk that brings the total to that many bytes. In
+// both cases, only the first half of that chunk is forwarded. Both fields count from 1, starting at
+// the call of SetCut.
 type Cut struct {
 	Turn, Bytes int
 	// After, if not empty, is a text to look for in requests. The first request that contains it

@@ -35,7 +35,8 @@ type Server struct {
 	Prepare func(t *testing.T, dir string)
 	// Command returns the command that runs the server. It may be called again with another port.
 	Command func(t *testing.T, dir, port string) *exec.Cmd
-	// Signal stops the program and its children. If it is nil, the program is killed.
+	// Signal is the signal that makes the program shut down and stop its child processes. If it is
+	// nil, the program is killed.
 	Signal os.Signal
 
 	once    sync.Once

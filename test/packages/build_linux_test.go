@@ -31,7 +31,8 @@ func TestTar_HonorsGOOSAndGOARCH(t *testing.T) {
 
 // Each script builds Rookery in another way and prints its version. In the scripts, $1 is the
 // scratch repository, $2 the directory of the module proxy, $3 the version, and $4 the source of a
-// program that embeds Rookery.
+// program that embeds Rookery. The script with "make tar" lists the tar file instead, whose entries
+// must have the version in their names, and commitTime as their time.
 func TestVersion_IsReportedByEveryKindOfBuild(t *testing.T) {
 	dir, version := checkout(t)
 	proxy := writeModuleProxy(t, dir, version)

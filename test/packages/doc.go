@@ -1,6 +1,6 @@
 // Package packages tests the ways to install Rookery: the Debian package, the tar file, the
-// container image and "go install". Run it with "make packages-test". Start at checkout
-// (main_linux_test.go).
+// container image and "go install". Run it with "make packages-test". Start at the function
+// checkout (main_linux_test.go).
 //
 // The tests copy the sources into a new repository, build there as a user would, and install into
 // scratch root directories, which they enter with chroot. They run as root in a separate network

@@ -67,6 +67,9 @@ func (c container) startServer(t *testing.T, env ...string) (stop func()) {
 	return stop
 }
 
+// By default the image's server uses TLS, and refuses a client without a certificate. The test then
+// replaces the container: it unpacks the image again, and moves only the volume directories over
+// from the first container. The data and the certificates must still be there.
 func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 	first := unpack(t)
 	stop := first.startServer(t)

@@ -44,9 +44,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// setUpNetworkNamespace checks that the network namespace is empty, so that the tests' servers,
-// which use their default addresses, cannot meet other processes. It then brings up the loopback
-// interface.
+// setUpNetworkNamespace checks that the network namespace has no addresses yet, which shows that it
+// is a new one. The tests' servers use their default ports, and must not collide with other
+// processes. setUpNetworkNamespace then brings up the loopback interface.
 func setUpNetworkNamespace() error {
 	if addresses, err := net.InterfaceAddrs(); err != nil || len(addresses) > 0 {
 		return fmt.Errorf("these tests need an empty network namespace, but there are the addresses %v (%w)", addresses, err)

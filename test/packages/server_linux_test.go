@@ -85,8 +85,9 @@ func (u apiUser) wantStatus(t *testing.T, status int, method, path, body string)
 	return string(text)
 }
 
-// exercise creates the database Shop from the given database record, and uses the features that
-// need the most from the operating system: indexes, scripts, time zones, a backup and a compaction.
+// exercise creates the database Shop from the given database record, and fills it with the sample
+// data. It then uses the features that need the most from the operating system: indexes, scripts,
+// time zones, a backup and a compaction.
 func (u apiUser) exercise(t *testing.T, record string) {
 	t.Helper()
 	ctx := t.Context()

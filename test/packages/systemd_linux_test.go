@@ -13,12 +13,15 @@ import (
 	"time"
 )
 
-// service is an installed systemd unit, with the values of each of its keys.
+// service is a systemd unit that is installed under the root directory root. keys maps each key of
+// the unit file, such as ExecStart, to its values, of which there are several if the key is
+// repeated.
 type service struct {
 	root string
 	keys map[string][]string
 }
 
+// readService parses a unit file. name is the file's path within the root directory root.
 func readService(t *testing.T, root, name string) service {
 	t.Helper()
 	s := service{root, map[string][]string{}}
@@ -40,8 +43,9 @@ func readAssignments(t *testing.T, name string) []string {
 	return regexp.MustCompile(`(?m)^\w+=.*`).FindAllString(string(text), -1)
 }
 
-// start starts the service as systemd would, but without the sandbox, and waits for its readiness
-// notification. wrapper is prepended to the command.
+// start starts the service as systemd would, and waits for its readiness notification. It does not
+// apply the sandbox, that is, the restrictions in the unit file such as SystemCallFilter. wrapper
+// is prepended to the command.
 func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	t.Helper()
 	owner := s.keys["User"][0] + ":" + s.keys["Group"][0]
@@ -95,8 +99,11 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 // The sandbox cannot be applied without systemd. The test therefore runs the server under strace,
 // and compares its system calls with the restrictions in the unit file. To cover as many calls as
 // possible, the server uses TLS, encrypts its database, and gets the master key from another
-// program. The unit's first SystemCallFilter line allows calls, and the second, which starts with
-// "~", denies some.
+// program. A few calls, such as mlock and execve, must be in the trace, which shows that these
+// features have run.
+//
+// The unit's first SystemCallFilter line allows calls, and the second, which starts with "~",
+// denies some.
 func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 	root := newDebian(t)
 	installDeb(t, root, packageFile(t, "*.deb"))

@@ -17,8 +17,12 @@ import (
 const backupKey = "cm9va2VyeS1yZWxlYXNlZC1iYWNrdXBzLWtleS0zMmI="
 
 // recordedBackup describes the directory of one backup task in an archive of backups, with the
-// expected contents of its restores. Full is expected from a restore that ends with FullFile, the
-// file of the full backup. Newest is expected from a restore of everything in the directory.
+// expected contents of its restores. Type is "Snapshot" for a copy of the database's pages, or
+// "Backup" for a logical backup, which is an export. Key is the encryption key of the backup, if it
+// has one.
+//
+// Full is expected from a restore that ends with FullFile, the file of the full backup. Newest is
+// expected from a restore of everything in the directory.
 type recordedBackup struct {
 	Folder, Database, Type string
 	Key                    string `json:",omitempty"`
@@ -28,11 +32,14 @@ type recordedBackup struct {
 	taskID int64
 }
 
-// backupChanges holds three stages of writes, each of the form "METHOD PATH BODY". The first stage
-// is followed by the full backups, and the second by incremental backups. The third reaches a
-// snapshot task's directory only through its continuous log, and a logical task's directory through
-// another incremental backup. The encrypted database, whose pages do not compress, gets only the
-// first write of each stage, which keeps the archive small.
+// backupChanges holds three stages of writes, each write of the form "METHOD PATH BODY". The first
+// stage is followed by the full backups, and the second by incremental backups. The third reaches a
+// snapshot task's directory only through its continuous log, which is the journal records that the
+// task copies there after each commit. It reaches a logical task's directory through another
+// incremental backup.
+//
+// The encrypted database, whose pages do not compress, gets only the first write of each stage,
+// which keeps the archive small.
 var backupChanges = [3][]string{{
 	`PUT /docs?id=users/1 {"Name":"Ada","Big":12345678901234567890,"@metadata":{"@collection":"Users"}}`,
 	`POST /admin/revisions/config {"Collections":{"Users":{"MinimumRevisionsToKeep":2}}}`,

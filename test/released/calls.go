@@ -13,7 +13,8 @@ import (
 	"strings"
 )
 
-// call is a line of calls.txt with its outcome.
+// call is a line of calls.txt with its outcome. Each line is a shell command as a user would type
+// it: either a curl request or a rookery command.
 type call struct {
 	Call   string
 	Status int // HTTP status, or the exit code of the command

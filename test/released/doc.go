@@ -6,12 +6,14 @@
 // are compared with:
 //
 //	data.tar.gz     two data directories: one stopped cleanly, one killed while it was writing
-//	answers.ndjson  the release's responses about them; "@sha256" replaces long values
+//	answers.ndjson  requests for that data, with the responses; "@sha256" replaces long values
 //	calls.ndjson    curl calls and commands, with their status and the shape of their responses
 //	commands.txt    all commands and flags
 //	settings.txt    all settings, each with a value
 //	formats.txt     the versions of all on-disk formats
 //	api/            Go source that uses everything that the public packages export
+//
+// The shape of a response is its JSON with a type name in place of each value (see responseShape).
 //
 // testdata also holds two programs that were written against a release (program and program.mjs),
 // and the inputs for recording the next release: data.txt, queries.txt, calls.txt and settings.txt.

@@ -163,6 +163,8 @@ func TestReleased_GoProgramWorks(t *testing.T) {
 	runWithServer(t, ".", "go", "test", "-count=1", "./testdata/program")
 }
 
+// The program runs with versions 5 and 7 of RavenDB's official Node.js client, which test/e2e
+// installs under the names ravendb-5 and ravendb-7.
 func TestReleased_NodeProgramWorks(t *testing.T) {
 	skipUnlessInstalled(t, "node")
 	program, err := filepath.Abs(filepath.Join(testdata, "program.mjs"))

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// query is a line of queries.txt.
+// query is a line of queries.txt: the name of a database, a space, and the RQL text of a query on
+// that database.
 type query struct{ database, text string }
 
 func readQueries(testdata string) ([]query, error) {
@@ -31,8 +32,9 @@ var databasePaths = []string{
 }
 
 // followUpRequests lists the final requests to each database, in order, in the form that
-// sendRecorded takes. They show that the data can be modified as well as read. The database Closed
-// is disabled and locked against deletion, so its requests first check both, and then enable it.
+// sendRecorded takes. They show that the data can be modified as well as read. writeKilled creates
+// the databases Killed and KilledSecret, and data.txt creates the others. The database Closed is
+// disabled and locked against deletion, so its requests first check both, and then enable it.
 var followUpRequests = map[string][]string{
 	"Shop": {
 		"POST /databases/Shop/identity/next?name=invoices",
@@ -98,7 +100,8 @@ func databaseRequests(s *server, database string, queries []query) ([]string, er
 	return append(requests, documents...), err
 }
 
-// metadata is the part of a document's metadata that describes its extensions.
+// metadata is the part of a document's metadata from which its requests are derived: its ID, its
+// collection, and the extensions that it has.
 type metadata struct {
 	ID          string                  `json:"@id"`
 	Collection  string                  `json:"@collection"`

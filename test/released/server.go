@@ -34,8 +34,8 @@ type server struct {
 	exited chan struct{} // closed when the process has exited
 }
 
-// start starts a server on the data directory dir, on a free port. The server watches this process,
-// and exits when it ends, even if the caller never stops the server.
+// start starts a server on the data directory dir, on a free port. The server exits when the
+// calling process ends, even if the caller never stops it.
 func start(binary, dir string) (*server, error) {
 	args := []string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, fmt.Sprintf("--Testing.ParentProcessId=%d", os.Getpid())}
 	return serve(exec.Command(binary, append(args, encryptionArgs...)...))

@@ -89,7 +89,8 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 	}
 }
 
-// expandPlaceholders fills in the values that differ from run to run.
+// expandPlaceholders returns a copy of settings with the values that differ from run to run filled
+// in: $D becomes dir, $PID the ID of the test's process, and $PORT a free port.
 func expandPlaceholders(t *testing.T, settings []setting, dir string) []setting {
 	t.Helper()
 	// The test connects to the address that the server prints, which is PublicServerUrl. That URL

@@ -56,6 +56,10 @@ func writeStopped(binary, dir string, requests []string, queries []query) error 
 
 // generatedRequests returns the requests that are too long for data.txt: large values, and enough
 // data for compression dictionaries and rollups.
+//
+// The large values are a string, an array, an object and an attachment. The object has eight
+// properties, whose names are made from the first words of text. The first seven hold 130,000 bytes
+// of text each, and the last holds 0.
 func generatedRequests() []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
 	list := make([]string, 40000)

@@ -10,8 +10,10 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// An echo is a change that is sent back to the server that it came from. B replicates to A through
-// a proxy that counts bytes. The call of SetCut cuts nothing, and only reads that count.
+// Two servers replicate to each other, and neither may echo a change, that is, send it back to the
+// server that it came from. B replicates to A through a proxy that counts bytes, so an echo of A's
+// large document would show in that count. The call of SetCut cuts nothing, and only reads the
+// count.
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
@@ -101,7 +103,8 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	}
 }
 
-// The task is given the address of node C, but only node A has the database.
+// The replication task is given the address of node C of the destination cluster, in which only
+// node A has the database. The task must find node A, and connect to it.
 func TestDestination_IsDiscoveredThroughNodeWithoutReplica(t *testing.T) {
 	to := testCluster{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
 	from := startPlain(t)

@@ -67,7 +67,9 @@ func newNamespace(t *testing.T) string {
 // fails, but a hub on the outer server and a sink on the inner one carry data in both directions.
 //
 // Each server has its own network namespace, and the two are connected only to each other. The
-// firewall rules are loaded only in the inner one.
+// firewall rules are loaded only in the inner one. They let established connections continue, so
+// the test pauses the outer server's replication task, which has the default name "to-Shop", while
+// it loads them.
 func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	t.Parallel()
 	if skipUnlessInstalled(t, "ip", "nft"); os.Geteuid() != 0 {

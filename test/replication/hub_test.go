@@ -46,6 +46,9 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 
 // With a hub and a sink, the receiver of the hub's data opens the connection. ADR 0102 lists five
 // objections to that design, and each of the five TestHubAndSink tests covers one of them.
+//
+// The first objection is that the source no longer controls sending. This test shows that the hub
+// can pause, delay and end the replication.
 
 func TestHubAndSink_HubStaysInControl(t *testing.T) {
 	t.Parallel()
@@ -73,6 +76,8 @@ func TestHubAndSink_HubStaysInControl(t *testing.T) {
 	sink.wantAbsent("delayed")
 }
 
+// A sink's credentials are valid only for their own hub, and only until they are revoked. They do
+// not allow ordinary requests. With --prevent-deletes, the sink's deletes do not reach the hub.
 func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
@@ -99,6 +104,8 @@ func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 	hub.wantAbsent("orders/3")
 }
 
+// The hub and the sink each limit the directions and the document IDs, and only what both allow is
+// replicated.
 func TestHubAndSink_SettingsOfBothSidesIntersect(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
@@ -142,6 +149,8 @@ func (c testCluster) mustRequest(node int, request string, body any) {
 }
 
 // addSink creates a sink task for the hub "stores" at hubURL, which replicates in both directions.
+// preferredNode is the node that should own the task. The API calls it MentorNode, which is
+// unrelated to the mentor of a new replica.
 func (c testCluster) addSink(name string, preferredNode int, hubURL string) {
 	c.t.Helper()
 	c.mustRequest(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{hubURL}})
@@ -174,6 +183,9 @@ func (c testCluster) awaitConnected(node int, task, url string) {
 	})
 }
 
+// Replication continues in both directions after the hub's node A is killed, and after the sink's
+// node A, which owns the sink task, is killed too. At the end, the hub gets node C as its preferred
+// node (MentorNode), and the sink must move its connection there.
 func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	hub, sink := startHubAndSink(t)
 	exchange := func(round int) {
@@ -197,9 +209,13 @@ func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	exchange(4)
 }
 
+// Two sink tasks are connected to the same hub at once, and one of them is moved from node to node.
+// Meanwhile, all six nodes write a document of their own, and increment one shared counter. Every
+// node must end up with all writes, and with each increment counted once.
 func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	hub, sink := startHubAndSink(t)
-	// a second task simulates a former owner of the first that keeps running
+	// The second task simulates a node that has lost the ownership of the task "sink", but keeps
+	// running it.
 	sink.addSink("second", 1, hub.PublicURLs()[1])
 	sink.awaitConnected(2, "sink", hub.PublicURLs()[0])
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])

@@ -30,7 +30,7 @@ func (s *server) sockets() (list []socket) {
 	files, err := filepath.Glob(proc + "/fd/*")
 	must(s.t, err)
 	for _, file := range files {
-		target, _ := os.Readlink(file) // it may have been closed meanwhile
+		target, _ := os.Readlink(file) // fails if the file descriptor has been closed meanwhile
 		fdTargets[target] = true
 	}
 	port := func(address string) string {
@@ -74,9 +74,9 @@ func (s *server) listedPorts() (ports []string) {
 }
 
 // The test starts a secured and an unsecured cluster of two nodes each, and each cluster opens a
-// replication connection to the other. Each node must listen on exactly the ports that the manual
-// lists. Each of its other sockets must be a TCP connection to such a port, on this node or
-// another.
+// replication connection to the other. The second secured node joins with a token, which starts
+// with "rkj1-". Each node must listen on exactly the ports that the manual lists. Each of its other
+// sockets must be a TCP connection to such a port, on this node or another.
 func TestPorts_MatchTheManual(t *testing.T) {
 	t.Parallel()
 	securedA := startSecured(t)

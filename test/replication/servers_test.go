@@ -187,7 +187,9 @@ func (s *server) wantAbsent(ids ...string) {
 	}
 }
 
-// awaitStatus waits until the list of replication tasks contains all parts.
+// awaitStatus waits until the output of "replication list", which has the status of each
+// replication task as JSON, contains all parts. In that output, Items is the number of changes that
+// the destination lacks.
 func (s *server) awaitStatus(parts ...string) {
 	s.t.Helper()
 	outside.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {

@@ -86,7 +86,7 @@ func TestRun_NeedsOnlyOneHeader(t *testing.T) {
 }
 
 // Everything is recovered even if all pages without rows are destroyed: trees, catalog, bitmaps and
-// section headers.
+// section headers. The test also destroys both header files, and removes the journals.
 func TestRun_NeedsOnlyRowPages(t *testing.T) {
 	for seed := range uint64(numRounds(t, 10, 4)) {
 		db := salvagetest.Build(t, smallShape(seed))
@@ -280,8 +280,9 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 	}
 }
 
-// Without headers, the version of a destroyed page in old journals may be outdated, so the page is
-// listed. With seed 26, corruptOtherFiles destroys the headers.
+// Salvage can replace a destroyed page with a version from an old journal. Without headers, it
+// cannot know whether that version is the newest, so it lists the page as "perhaps outdated". With
+// seed 26, corruptOtherFiles destroys the headers.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 	db, got := corruptAndSalvage(t, 26, 0.1)
 	listed := 0

@@ -125,8 +125,8 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 }
 
 // wantNoneResurrected checks that for a document with no corrupted pages, nothing obsolete was
-// recovered, such as an older version or a deleted extension. Empty attachments are not checked. It
-// returns the number of such documents.
+// recovered, such as an older version or a deleted extension. It returns the number of such
+// documents. It skips the facts of empty attachments, whose content is stored on no page.
 func wantNoneResurrected(t testing.TB, fixture *salvagetest.Fixture, recovered salvagetest.Facts, corrupted map[page.No]bool) int {
 	t.Helper()
 	intact := map[string]bool{}
@@ -147,7 +147,8 @@ func wantNoneResurrected(t testing.TB, fixture *salvagetest.Fixture, recovered s
 }
 
 // wantLostAttachmentsReported checks that the report lists each lost attachment of a recovered
-// document.
+// document. It takes the document ID and the attachment's name from the attachment's fact, which
+// starts with "attachment of ID: NAME (CONTENT TYPE)".
 func wantLostAttachmentsReported(t testing.TB, fixture *salvagetest.Fixture, recovered salvagetest.Facts, report *salvage.Report) {
 	t.Helper()
 	for fact := range fixture.Current {

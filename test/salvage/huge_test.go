@@ -42,7 +42,8 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 		_, err = file.WriteAt(hugeRun(at, i, doc), int64(at)*page.SizeBytes)
 		must(t, err)
 	}
-	largestRow := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // not a document; only its length matters
+	// 77 is not a known kind of row; only the length matters
+	largestRow := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100))
 	_, err = file.WriteAt(newOverflowRun(3<<18, largestRow), 3<<18*page.SizeBytes)
 	must(t, err)
 	must(t, file.Close())
@@ -92,8 +93,8 @@ func newOverflowRun(at page.No, value []byte) []byte {
 	return run
 }
 
-// wantTexts checks that for each of wantHashes, the dump in the named file has a document whose
-// first 100 MB have that hash. It removes the hashes that it finds from the map.
+// wantDocumentHashes checks that for each of wantHashes, the dump in the named file has a document
+// whose first 100 MB have that hash. It removes the hashes that it finds from the map.
 func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)

@@ -44,8 +44,9 @@ func TestRun_DecryptsPages(t *testing.T) {
 }
 
 // Encrypted journals are applied, and torn pages are recovered from the files images.one and
-// images.two, in which an encrypted environment keeps copies of pages to repair torn writes.
-// Without headers, the journal records supply the environment ID on which the keys depend.
+// images.two, in which an encrypted environment keeps copies of pages to repair torn writes. Such a
+// file starts with the magic bytes "rookimg1". Without headers, the journal records supply the
+// environment ID on which the keys depend.
 func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 	imageFiles, applied := 0, 0
 	for seed := range uint64(numRounds(t, 10, 4)) {

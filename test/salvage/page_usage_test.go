@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// emptyPage returns an empty page of the given kind, written by transaction tx.
+// emptyPage returns an empty page of the given kind, written by transaction tx. owner identifies
+// the structure that the page belongs to, and is 0 if that is unknown.
 func emptyPage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)

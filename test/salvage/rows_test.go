@@ -14,7 +14,9 @@ import (
 )
 
 // Rows of unknown kinds, here 9 and 200, are counted, and never mistaken for documents. The size of
-// a row is the sum of its fields: the first row of kind 9 has 9 bytes.
+// a row is the sum of its fields: the first row of kind 9 has 9 bytes. The row of an attachment is
+// counted as an extension, and the last two values, which are not rows at all, do not count as
+// damage.
 func TestRun_CountsUnknownKinds(t *testing.T) {
 	const attachmentKind = 6
 	long := bytes.Repeat([]byte("long"), 10_000)
@@ -37,8 +39,9 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 	}
 }
 
-// Deleted rows that were never overwritten are found, even in pages that are in use, and are
-// written to the file of possibly deleted documents, apart from live rows.
+// Deleted rows that were never overwritten are found, even in pages that are in use. They are
+// written to the file of possibly deleted documents, not to the file of live ones. BuildRawDeleted
+// deletes the first two rows.
 func TestRun_SeparatesDeletedRows(t *testing.T) {
 	long := `{"t":"` + strings.Repeat("x", 20_000) + `"}`
 	disk := salvagetest.BuildRawDeleted(t, 2,

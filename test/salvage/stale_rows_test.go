@@ -24,8 +24,8 @@ import (
 
 func bigEndian(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
-// documentRow returns the row of document d with the given lists of counters and time series, each
-// a JSON array or "".
+// documentRow returns the row of the document "d", to which all rows in this file belong. counters
+// and series are its lists of counters and time series, each a JSON array or "".
 func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{}`))
@@ -132,9 +132,11 @@ func TestExtensions_NewerSegmentWins(t *testing.T) {
 	document := documentRow(t, 20, "", `["HR"]`)
 	entry1, entry2 := "HR at 1 by  is [1]", "HR at 2 by  is [1]"
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2)}, entry1, entry2)
-	// The first segment is from before it was split, and an entry of the second was deleted since.
+	// The first segment is an old version from before a split. The second, newer one took over the
+	// times 5 to 7, and the entry at 6 was deleted afterwards, so it must not return.
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2, 5, 6, 7), segmentRow(t, "HR", 12, 9, 5, 7)}, entry1, entry2, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
-	// The second segment was merged into the first.
+	// The second segment is an old one that was merged into the first. The first is newer and
+	// covers its times, so the old entries at 2 and 3 are dropped.
 	check("", [][]byte{document, segmentRow(t, "HR", 12, 1, 1, 2, 5), segmentRow(t, "HR", 10, 9, 2, 3)}, entry1, entry2, "HR at 5 by  is [1]")
 	// Two versions of one segment.
 	check("", [][]byte{document, segmentRow(t, "HR", 9, 9, 1, 2, 3), segmentRow(t, "HR", 10, 1, 1, 2)}, entry1, entry2)

@@ -9,8 +9,9 @@ import (
 )
 
 // backupProposals lists functions that build the commands that concern backups, or return nil to
-// propose nothing. It is separate from the list named proposals, because in a single list each
-// command would come up in too few seeds.
+// propose nothing. Their parameter name is the name of the checked database. The list is separate
+// from the variable proposals (cluster_actions_test.go), because in a single list each command
+// would come up in too few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
 	nextBackupCommand,
 	nextServerWideBackupCommand,
@@ -27,8 +28,9 @@ var backupProposals = []func(c *client, name string) state.Command{
 	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
 }
 
-// administerBackups proposes one of backupProposals twice. The second proposal undoes or repeats
-// the first.
+// administerBackups picks one of backupProposals, and proposes its command twice. The command is
+// built from the current cluster state each time, so the second one may undo the first, as a delete
+// undoes a create, or repeat it.
 func administerBackups(c *client) {
 	proposal := backupProposals[c.rand.IntN(len(backupProposals))]
 	for range 2 {

@@ -140,7 +140,7 @@ func (sim *simulation) holdsDatabase(n *node) bool {
 }
 
 // lineDifference shows up to eight lines each of a and b, starting at the first line in which they
-// differ.
+// differ. If one text merely has more lines than the other, it returns their numbers of lines.
 func lineDifference(a, b string) string {
 	linesA, linesB := strings.Split(a, "\n"), strings.Split(b, "\n")
 	for i := range min(len(linesA), len(linesB)) {

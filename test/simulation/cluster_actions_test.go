@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// clusterActions lists the client actions that go through the Raft log.
+// clusterActions lists the client actions that go through the Raft log. The number in each row is
+// its action.weight.
 var clusterActions = []action{
 	{"read value registers", 8, readValueRegisters},
 	{"read document registers", 4, readDocumentRegisters},
@@ -24,6 +25,8 @@ var clusterActions = []action{
 	{"change members", 8, changeMembers},
 }
 
+// nextIdentity takes the next value of a random identity, which is a cluster-wide counter for IDs
+// with a name that ends in "|". It counts that value in the model, for checkIdentities.
 func nextIdentity(c *client) error {
 	name := fmt.Sprintf("identity%d|", c.rand.IntN(sharedCount))
 	result, err := c.proc.ProposeValues(c.ctx, "", values.NextIdentities{Name: dbName, Takes: []values.IdentityRequest{{Identity: name, Count: 1}}})
@@ -41,7 +44,9 @@ func nextIdentity(c *client) error {
 }
 
 // putInClusterTransaction writes a new document with a cluster-wide transaction, and records it in
-// the model.
+// the model. The ID prefix "decided/" and the collection Decided mark documents that such
+// transactions write. The empty change vector passed to Transact means that the client has not
+// loaded the document.
 func putInClusterTransaction(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
 	item := c.sim.model.beginWrite("document "+id, fmt.Sprint(c.number))
@@ -56,6 +61,9 @@ func putInClusterTransaction(c *client) error {
 // proposals has a function for each type of command that an operator can issue. A function returns
 // nil if it has nothing to propose. Most of the commands target the side database with the given
 // name, so that they cannot disturb the checked database.
+//
+// The compare-exchange values with the prefix "short/" expire 10 seconds into the run, whose clock
+// starts on January 1, 2000.
 var proposals = []func(c *client, name string) state.Command{
 	func(c *client, name string) state.Command { return c.sim.newDatabase(name, 2) },
 	func(c *client, name string) state.Command {
@@ -143,10 +151,13 @@ func administer(c *client) error {
 	return c.errOrDied(err)
 }
 
-// newDatabase returns the command that creates a database. Scripts resolve the conflicts in the
-// collections Merged and Imported. In the other collections the latest version wins, except in
-// every fourth seed. There the conflicts stay unresolved, so that the replicas must also agree on
-// conflicting versions.
+// newDatabase returns the command that creates a database with revisions, compression and
+// expiration. DynamicNodesDistribution lets the observer replace lost replicas, and is set only if
+// the database may use the spare node.
+//
+// Scripts resolve the conflicts in the collections Merged and Imported. In the other collections
+// the latest version wins, except in every fourth seed. There the conflicts stay unresolved, so
+// that the replicas must also agree on conflicting versions.
 func (sim *simulation) newDatabase(name string, replicas int) state.CreateDatabase {
 	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot","Owned"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
@@ -155,7 +166,8 @@ func (sim *simulation) newDatabase(name string, replicas int) state.CreateDataba
 	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, sim.mayUseSpareNode(name), sim.seed%4 != 0))}
 }
 
-// changeMembers adds the spare node, switches it between voter and watcher, or removes it.
+// changeMembers adds the spare node to the cluster, switches it between voter (the role
+// state.Member) and watcher, or removes it.
 func changeMembers(c *client) error {
 	change := cluster.MemberChange{}
 	tags := tagsByAddress(c.proc)

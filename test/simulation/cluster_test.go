@@ -35,8 +35,8 @@ const dbName = "db"
 // dataDir is the data directory on the disk of each node.
 const dataDir = "data"
 
-// simulation is the simulated environment: a cluster with its network, its clients and the model.
-// Its goroutines run in one synctest bubble, on one CPU.
+// simulation is one simulated run: a cluster with its network, its clients and the model. Its
+// goroutines run in one synctest bubble, on one CPU.
 type simulation struct {
 	t    *testing.T
 	seed uint64
@@ -384,12 +384,14 @@ func (h traceHandler) WithAttrs(list []slog.Attr) slog.Handler {
 func (h traceHandler) WithGroup(string) slog.Handler { return h }
 
 // logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
-// twice.
+// twice. It also holds the seed's coverage counts, to which it adds the applied commands, and other
+// checks add what they have exercised.
 type logChecker struct {
-	mu        sync.Mutex
-	entries   map[uint64]string // the entry at each index
-	tickets   map[uint64]uint64 // the index at which each proposal was applied, by its ticket
-	coverage  map[string]int    // how often the seed has exercised each part of wantedCoverage
+	mu      sync.Mutex
+	entries map[uint64]string // a description of the entry at each index of the Raft log
+	// the Raft index at which each proposal was applied, by its unique cluster.Proposal.Ticket
+	tickets   map[uint64]uint64
+	coverage  map[string]int // how often the seed has exercised each part of wantedCoverage
 	clusterID string
 }
 

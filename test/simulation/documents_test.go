@@ -23,8 +23,8 @@ const sharedCount = 3
 // they receive counters, time series entries, attachments, and conflicting versions.
 var sharedPrefixes = []string{"counts/", "series/", "files/", "torn/"}
 
-// documentActions lists the client actions on documents. Together they produce every kind of item
-// that replicas send each other.
+// documentActions lists the client actions on documents. The number in each row is its
+// action.weight. Together the actions produce every kind of item that replicas send each other.
 var documentActions = []action{
 	{"put", 30, putWriteOnceDocument},
 	{"overwrite", 15, overwrite},

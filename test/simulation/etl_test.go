@@ -102,7 +102,8 @@ func (sim *simulation) createETLTask() {
 }
 
 // failETLOwner cuts the power or the network of the task's owner at a random time, while clients
-// write orders. It restarts or reconnects the node once another node has loaded a batch.
+// write orders. It restarts or reconnects the node once another node has taken over the task, and
+// has loaded a batch into the destination.
 func (sim *simulation) failETLOwner() {
 	writeCtx, stop := context.WithCancel(sim.t.Context())
 	defer sim.clients.Wait()

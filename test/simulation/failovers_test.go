@@ -61,7 +61,9 @@ func TestFailoverSeed(t *testing.T) {
 	})
 }
 
-// writeOrders puts, overwrites and deletes documents on all nodes.
+// writeOrders puts, overwrites and deletes documents of the collection Orders on random nodes,
+// until ctx is done. About half of the writes use a new ID, and the others one of the 20 most
+// recent IDs.
 func (sim *simulation) writeOrders(ctx context.Context) {
 	r := rand.New(rand.NewPCG(sim.seed, uint64(sim.orderWrites)<<8|8))
 	for ; ctx.Err() == nil; sim.orderWrites++ {
@@ -97,6 +99,9 @@ func (c *consumer) awaitBatch() *process {
 // failSubscriptionOwner cuts the power or the network of the subscription's owner at a random time,
 // while clients write orders. It returns the gap: the time until another node has sent a batch.
 // Before it returns, it restarts or reconnects the node, and waits until the cluster is healthy.
+//
+// It fails the test if the gap exceeds gapMax, plus splitVoteMax for each split vote. A successful
+// election raises the Raft term by one, so each further rise of the term counts as a split vote.
 func (sim *simulation) failSubscriptionOwner(c *consumer) time.Duration {
 	writeCtx, stop := context.WithCancel(sim.t.Context())
 	defer sim.clients.Wait()
@@ -168,9 +173,10 @@ var (
 	printedDelivered = regexp.MustCompile(`delivered: (\d+) (\d+)`)
 )
 
-// The owner of a subscription is lost repeatedly under load. Its one or three workers must miss
-// nothing, receive nothing again that was confirmed, and receive the versions of each document in
-// order. The next batch must arrive within gapMax, unless an election has to be repeated.
+// The owner of a subscription is lost repeatedly under load. The subscription's one or three
+// workers must miss nothing, must receive the versions of each document in order, and must not
+// receive a version again once the server has confirmed its acknowledgment (see consumer). The next
+// batch must arrive within gapMax, unless an election has to be repeated.
 func TestFailovers(t *testing.T) {
 	if *failoversFlag == 0 {
 		t.Skip("no -failovers: see make subscription-failovers")

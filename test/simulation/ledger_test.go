@@ -70,9 +70,9 @@ func ledgerWrite(id string, version int) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Document: fmt.Appendf(nil, `{"v":%d,"@metadata":{"@collection":"Ledger"}}`, version)}
 }
 
-// save writes a document over the version with the change vector loadedVector, or creates it if
-// loadedVector is empty. It reports whether that was acknowledged, and if so checks that it was
-// applied.
+// save writes the document id with the number version in its field v. loadedVector is the change
+// vector that the client has loaded, or empty to create the document. save reports whether the
+// write was acknowledged, and if so checks that it was applied.
 func (s session) save(id string, version int, loadedVector string) bool {
 	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, loadedVector) {
 		return false
@@ -125,9 +125,12 @@ func (s session) checkAtomic(minLength int) {
 }
 
 // checkGuards checks that the atomic guard of a document works, and changes or deletes the document
-// in doing so. Creating the document again must fail. Saving or deleting it at its current version
-// must succeed, and a further save over that same version must then fail. checkGuards does nothing
-// if the document does not exist.
+// in doing so. The guard is the compare-exchange value that records the document's last
+// cluster-wide write. Creating the document again must fail. Saving or deleting it with its current
+// change vector must succeed, and a further save with that same change vector must then fail. The
+// offsets 100, 200 and 300 only give each save a different v.
+//
+// checkGuards does nothing if the document does not exist.
 func (s session) checkGuards(id string) {
 	version, initialVector := s.load(id)
 	if initialVector == "" {

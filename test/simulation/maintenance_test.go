@@ -6,8 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// maintain drains or resumes a node, or reserves the spare node's tag for when it is removed and
-// rejoins. A drain moves replicas only in seeds in which the spare node is never removed.
+// maintain performs one maintenance operation. It drains a node, which takes the node out of
+// service, or resumes it, which ends the drain. Or it reserves the spare node's tag, so that the
+// node gets the same tag if it is removed and joins again. A drain moves replicas only in seeds in
+// which the spare node is never removed.
 func maintain(c *client) (err error) {
 	nodes, spareStays := c.proc.Cluster().State().Nodes, c.sim.seed%2 == 0
 	tag, spareTag := nodes[c.rand.IntN(len(nodes))].Tag, tagsByAddress(c.proc)[c.sim.nodes[len(c.sim.nodes)-1].address]

@@ -34,8 +34,9 @@ func (sim *simulation) observerSettings() []string {
 func (sim *simulation) mayUseSpareNode(name string) bool { return name != dbName || sim.seed%2 == 0 }
 
 // controlObserver issues one of the commands that affect the observer's work. It suspends or
-// resumes the observer, creates a side database, switches a database's dynamic distribution on or
-// off, or adds or promotes a replica.
+// resumes the observer, creates a side database, adds or promotes a replica, or switches a
+// database's dynamic distribution on or off. Dynamic distribution lets the observer replace lost
+// replicas.
 func controlObserver(c *client) error {
 	name := fmt.Sprint("side", c.rand.IntN(2))
 	if c.sim.mayUseSpareNode(dbName) && c.rand.IntN(2) == 0 {
@@ -60,8 +61,8 @@ func controlObserver(c *client) error {
 }
 
 // replicaNodes returns the nodes that should have a replica of the checked database: the nodes in
-// its group. If the database may not use the spare node, no replica can move, so the result always
-// includes the size nodes that it was created on.
+// its group. size is the number of nodes that the database was created on. If the database may not
+// use the spare node, no replica can move, so the result always includes those nodes.
 func (sim *simulation) replicaNodes(size int) (list []*node) {
 	for i, n := range sim.nodes {
 		if sim.holdsDatabase(n) || i < size && !sim.mayUseSpareNode(dbName) {
@@ -108,7 +109,8 @@ func (sim *simulation) checkGroups() {
 // decisionCoverageName returns the name under which logChecker.coverage counts a kind of decision.
 func decisionCoverageName(a state.Action) string { return "the decision " + string(a) }
 
-// wantedDecisions returns the names of all actions that the observer can take on a group.
+// wantedDecisions returns the coverage names (see decisionCoverageName) of all kinds of decision
+// that the observer can make about a database group.
 func wantedDecisions() (list []string) {
 	for _, a := range []state.Action{state.ActionRotate, state.ActionRehab, state.ActionReplace, state.ActionPromote, state.ActionRemove} {
 		list = append(list, decisionCoverageName(a))

@@ -56,8 +56,9 @@ func nextOngoingCommand(c *client) state.Command {
 	return state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: t, Paused: new(c.rand.IntN(4) == 0)}
 }
 
-// nextServerWideCommand creates or deletes a server-wide replication. It is paused, so that no node
-// connects, and it excludes the database whose tombstones the checks count.
+// nextServerWideCommand returns a command that creates a server-wide replication, or deletes it if
+// it exists. The replication is paused, so that no node connects. It excludes the checked database,
+// so that it does not affect which tombstones that database retains.
 func nextServerWideCommand(c *client) state.Command {
 	if replications := c.proc.Cluster().State().ServerWideReplications; len(replications) > 0 {
 		return state.DeleteServerWideReplication{Key: replications[0].Task.Key}

@@ -241,7 +241,8 @@ func extendOwned(c *client) error {
 }
 
 // jobsRecord holds the fields of the database record for the jobs that only owned documents need.
-// Time series are rolled up by the minute, and their raw entries are kept for 30 days.
+// Time series are rolled up by the minute, and their raw entries are kept for 30 days. The rollups
+// are kept forever, which is written as the value 2147483647 with the unit "None".
 const jobsRecord = `{
 	"Refresh": {"RefreshFrequencyInSec": 1},
 	"TimeSeries": {"PolicyCheckFrequency": "00:00:01", "Collections": {"Owned": {
@@ -264,7 +265,8 @@ const totalsIndex = `{"Totals": {
 }}`
 
 // startJobs configures the background jobs. If the cluster has several nodes, it assigns each task
-// to a node other than the first member of the database group, which is the preferred node.
+// to a node other than the first member of the database group, which is the preferred node. In a
+// state.Assignment, Mentor names the node that should own the task.
 func (sim *simulation) startJobs(size int) {
 	ctx, proc := sim.t.Context(), sim.nodes[0].current()
 	_, err := proc.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})

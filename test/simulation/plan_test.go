@@ -132,7 +132,9 @@ func (p *process) errOrDied(err error) error {
 
 func (c *client) errOrDied(err error) error { return c.proc.errOrDied(err) }
 
-// runAction runs the client action of an event.
+// runAction runs the client action of an event. The client's random source is derived from the seed
+// and the event's number. The low byte 3 distinguishes it from the other random sources of the
+// seed.
 func (sim *simulation) runAction(e event) {
 	n := sim.nodes[e.node]
 	sim.withClient(n, e.number, rand.New(rand.NewPCG(sim.seed, uint64(e.number)<<8|3)), func(c *client) {
@@ -174,6 +176,9 @@ func (f *faultRun) randomDuration(limit time.Duration) time.Duration {
 	return time.Duration(f.rand.Int64N(int64(limit)))
 }
 
+// faults lists the faults from which newPlan chooses. A failing disk ends with a power cut and a
+// restart. A clock jump restarts the node too, because a process keeps the clock skew with which it
+// started (see node.start).
 var faults = []fault{
 	{"power cut", func(f *faultRun) { f.restart(f.node, true) }},
 	{"power cut of all nodes", func(f *faultRun) {

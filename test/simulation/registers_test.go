@@ -33,12 +33,14 @@ func (sim *simulation) nextTimestamp() time.Duration {
 	return sim.model.lastStamp
 }
 
+// beginOp returns an operation that begins now. group is valueRegisters or documentRegisters.
 func (c *client) beginOp(group string) histories.Op {
 	return histories.Op{
 		Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.sim.nextTimestamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.isFinal,
 	}
 }
 
+// record ends op now, with the given outcome, and appends it to the model's history.
 func (c *client) record(op histories.Op, outcome histories.Outcome) {
 	op.Node, op.End, op.Outcome = c.proc.node.address, c.sim.nextTimestamp(), outcome
 	c.sim.model.mu.Lock()
@@ -53,9 +55,12 @@ func (c *client) switchNode() {
 	}
 }
 
-// writeAndRecord sends a write and records it. If the write succeeds, it then reads on another
-// node. Most writes have a request ID, and are retried on a second node if they fail or their
-// response is lost.
+// writeAndRecord sends the write op by calling send, and records its outcome. send returns false if
+// the cluster has rejected the write because a register has changed since it was read. If the write
+// succeeds, writeAndRecord then calls read on a random node.
+//
+// Most writes have a request ID. They are retried on a random node if they fail, and sometimes also
+// if they succeed, as if the response had been lost.
 func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
 	requestID := ""
 	if c.rand.IntN(4) > 0 {
@@ -109,7 +114,8 @@ func readValueRegisters(c *client) error {
 }
 
 // writeValueRegister reads a compare-exchange value on the client's node, and replaces it, unless
-// another client changes it first.
+// another client changes it first. The write is conditional on loadedIndex, the Raft index of the
+// value's last change. The new value is the action's number plus one, so that it is unique and not 0.
 func writeValueRegister(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64

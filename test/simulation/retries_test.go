@@ -10,7 +10,9 @@ import (
 )
 
 // retryIncrement sends an increment to the client's node, and then again to a random node, as if
-// the response had been lost. It must be counted once.
+// the response had been lost. It must be counted once. Both attempts have the same receipt ID. The
+// second also lists the first node's tag in Idempotency.Tried, as a node that may have run the
+// batch already; LastWriter returns that node's own tag.
 func retryIncrement(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(1+c.rand.IntN(1000))
 	if !c.hasDocument(id) {

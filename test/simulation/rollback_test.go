@@ -116,7 +116,8 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	}
 }
 
-// restoreOldFiles replaces the files of a stopped node.
+// restoreOldFiles rolls back the files of a stopped node as mode specifies. snapshot is an earlier
+// copy of the node's disk, from which the old files are taken.
 func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
 	sim, folder := n.sim, path.Join(dataDir, "Databases")
 	sim.tracef("%s comes back with %s", n.address, mode)

@@ -30,8 +30,10 @@ func setQuery(query string, deliverDeletes bool) func(state.Subscription) (state
 func keepDefinition(def state.Subscription) (state.Subscription, error) { return def, nil }
 
 // changeSubscription makes one random change. It disables or enables the checked subscription,
-// replaces its query with an equivalent one, or gives it another preferred node. Or it creates,
-// changes or deletes one of two side subscriptions, which have no workers.
+// replaces its query with an equivalent one, or gives it another preferred node (Change.Mentor). Or
+// it creates, changes or deletes one of two side subscriptions, which have no workers. The last
+// argument of Update lets it create a missing subscription, and is set only for the side
+// subscriptions.
 func changeSubscription(c *client) (err error) {
 	nodes := c.proc.Cluster().State().Nodes
 	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition}

@@ -26,6 +26,8 @@ func putExpiring(c *client) error {
 	})
 }
 
+// changeTask pauses or resumes a random task, restarts it from the beginning, or gives it another
+// preferred node (Assignment.Mentor), to which it is sometimes pinned.
 func changeTask(c *client) error {
 	var change server.TaskChange
 	switch nodes := c.proc.Cluster().State().Nodes; c.rand.IntN(4) {

@@ -41,8 +41,11 @@ type consumer struct {
 
 // deliveryState records what a consumer has received of one document.
 type deliveryState struct {
-	received        map[string]bool     // by change vector
-	confirmed       map[string]bool     // by item JSON, because a replica may rewrite a version with other flags
+	received map[string]bool // by change vector
+	// confirmed holds the confirmed versions by their JSON, not by their change vector. A replica
+	// may rewrite a version with other flags but the same change vector, and may then deliver it
+	// again.
+	confirmed       map[string]bool
 	newestConfirmed changevector.Vector // change vector of the newest confirmed version
 	lastReceived    changevector.Vector // change vector of the last version received
 	deleteReceived  bool                // a delete was received

@@ -149,9 +149,9 @@ func TestS3_PutFallsBackWithoutConditionalWrites(t *testing.T) {
 	}
 }
 
-// Of three unfinished uploads on two pages, one is not a backup file, and one began after the time
-// passed to Sweep. This needs a fake, because MinIO does not list uploads by prefix, and expires
-// them itself.
+// The fake lists three unfinished multipart uploads, on two pages. One is not of a backup file, and
+// one began after the time passed to Sweep, so Sweep must abort only the third. This needs a fake,
+// because MinIO does not list uploads by prefix, and expires them itself.
 func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	aborted := make(chan string, 10)
 	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
@@ -172,6 +172,10 @@ func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	}
 }
 
+// A put with a lock time must lock the file, whether it fits into one part or needs several; the
+// test uses parts of 4 bytes. The lock time is given in another time zone, and must be sent in GMT.
+// A locked file cannot be removed, and a listing continues across pages.
+//
 // This needs a fake, because Azurite has no immutability policies, and its listings have large
 // pages.
 func TestAzure_LocksFilesAndPaginatesListings(t *testing.T) {

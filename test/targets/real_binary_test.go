@@ -105,6 +105,9 @@ func (n *node) documents(database string) (entries []string) {
 	return entries
 }
 
+// A server backs up to all three targets, and is then lost with its data directory. A new server
+// must restore the database from each target. The backup type is "Snapshot" for a copy of the
+// database's pages, or "Backup" for a logical backup, which is an export.
 func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 	for _, kind := range []string{"Snapshot", "Backup"} {
 		t.Run(kind, func(t *testing.T) {

@@ -73,7 +73,8 @@ func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
 	wantError[*objstore.RefusedError](t, target.Remove(t.Context(), "large"), "s3:DeleteObject", "lifecycle rule")
 	wantFile(t, target, "large", large)
 
-	// Without read permission, nothing can be verified, but nothing is overwritten either.
+	// Without read permission, the target cannot check whether an existing file already has the
+	// content that is being put. The second put must then fail, and must not overwrite the file.
 	target = openTarget(t, opts, assumeRole(t, dest, "s3:PutObject"))
 	must(t, putBytes(t, target, "small", []byte("first")))
 	wantError[*objstore.RefusedError](t, putBytes(t, target, "small", []byte("other")), "s3:GetObject")

@@ -172,6 +172,8 @@ func newEd25519Key() sshKey {
 
 func (k sshKey) fingerprint() string { return ssh.FingerprintSHA256(k.PublicKey()) }
 
+// hostKey and secondHostKey are the two host keys of the OpenSSH server, with different algorithms.
+// The tests sign in with userKey.
 var hostKey, secondHostKey, userKey = newEd25519Key(), newSSHKey(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), newEd25519Key()
 
 func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {

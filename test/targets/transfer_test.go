@@ -56,8 +56,10 @@ func runAllOperations(t *testing.T, s *server, opts objstore.Options, dest objst
 	wantNoLeftovers(t, dest, "chain/large")
 }
 
-// wantNoLeftovers inspects the server directly for temporary files and unfinished uploads. An S3
-// upload whose ID never reached the client is empty, and is left for Sweep.
+// wantNoLeftovers inspects the server directly, and checks that it has no temporary files (SFTP),
+// and no unfinished multipart upload of the file name (S3). It tolerates an upload without parts:
+// if the ID of a new upload never reached the client, the client cannot abort it, and leaves it for
+// Sweep.
 func wantNoLeftovers(t *testing.T, dest objstore.Destination, name string) {
 	t.Helper()
 	if dest.SFTP != nil {

@@ -31,7 +31,7 @@ type load struct {
 	values    map[string]int // the acknowledged compare-exchange values, by key
 }
 
-// writer is one client that writes in a loop. n counts its calls of write, from 1.
+// writer is one client that writes in a loop. The argument n of write numbers the calls, from 1.
 type writer struct {
 	name         string
 	write        func(ctx context.Context, n int) error

@@ -67,7 +67,7 @@ func serveUntil(t *testing.T, binary, pattern string, settings ...string) (match
 	}
 	stop = func() {
 		cancel()
-		_ = cmd.Wait() // it was killed, or refused to start
+		_ = cmd.Wait() // an error is expected, because the server was killed, or refused to start
 	}
 	var output []string
 	for lines, wanted := bufio.NewScanner(out), regexp.MustCompile(pattern); lines.Scan(); {

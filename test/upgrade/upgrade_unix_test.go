@@ -26,6 +26,12 @@ var (
 
 const nodeA, nodeB, nodeC = 0, 1, 2
 
+// For each commit in the flag -old, TestUpgrade starts a cluster with the build of that commit.
+// While clients write, it upgrades the nodes to this build, and downgrades them (rolls them back),
+// in several orders.
+//
+// Finally it raises the cluster version, which determines which commands may appear in the Raft
+// log. From then on the older build must be refused. No acknowledged write may be lost.
 func TestUpgrade(t *testing.T) {
 	if testing.Short() || *binaryFlag == "" {
 		t.Skip("runs real processes: use 'make upgrade'")

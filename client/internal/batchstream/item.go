@@ -20,7 +20,9 @@ type Item struct {
 	IsProjection     bool
 	IsRevisionPair   bool // the item has only Previous and Current, two revisions of a document
 
-	metaBegin, metaEnd int // range of the @metadata property in JSON, including one adjacent comma
+	// The bytes i.JSON[metaBegin:metaEnd] are the @metadata property and one adjacent comma, if it
+	// has any.
+	metaBegin, metaEnd int
 }
 
 // scan reads the item's JSON object from s, which is scanning line. It sets all fields of i except

@@ -8,10 +8,12 @@ import (
 )
 
 const (
-	// LineBytesMax limits one line, and so one document with its includes.
+	// LineBytesMax limits one line of the stream, and so the size of a document that a worker can
+	// receive.
 	LineBytesMax = 512 << 20
-	// A stream is read into buffers that the items retain. The buffers grow from
-	// chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
+	// A stream is read into buffers that are never reused, because the parsed items point into
+	// them. Successive buffers grow from chunkBytesMin to chunkBytesMax, so an idle worker needs
+	// little memory.
 	chunkBytesMin = 4 << 10
 	chunkBytesMax = 256 << 10
 )
@@ -33,7 +35,9 @@ type LineReader struct {
 	err        error
 }
 
-// NewLineReader returns a reader of the lines of in. It increments reads whenever data arrives.
+// NewLineReader returns a LineReader that reads from the given stream. It increments the counter
+// reads whenever data arrives, so that another goroutine can detect a stream that has fallen
+// silent.
 func NewLineReader(in io.Reader, reads *atomic.Int64) *LineReader {
 	return &LineReader{in: in, reads: reads}
 }

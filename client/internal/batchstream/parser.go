@@ -10,9 +10,11 @@ import (
 
 // A Batch is a batch that has been scanned but not yet decoded.
 type Batch struct {
-	ID                             string
-	Items                          []Item
-	Includes, Counters, TimeSeries []byte // JSON objects, or nil
+	ID    string
+	Items []Item
+	// The documents, counters and time series that the subscription's query includes. Each is a
+	// JSON object, or nil if the server sent none.
+	Includes, Counters, TimeSeries []byte
 }
 
 // A Parser assembles batches from the lines of a stream; see docs/subscriptions.md. It ignores

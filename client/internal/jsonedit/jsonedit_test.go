@@ -92,8 +92,9 @@ func mustMarshal(t *rapid.T, v any) []byte {
 	return b
 }
 
-// If the original has no unknown members, the result equals after. If nothing changed, the
-// original's values are kept. Differences finds something exactly when the two values differ.
+// For any two objects a and b, Overlay(a, a, b) equals b, because the original has no unknown
+// members to preserve. Overlay(b, a, a) keeps all values of b, because nothing has changed.
+// Differences finds something exactly when a and b differ.
 func TestOverlay_PropertiesHoldForGeneratedObjects(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := mustMarshal(t, drawObject(t, 2, "before")), mustMarshal(t, drawObject(t, 2, "after"))

@@ -69,8 +69,9 @@ func overlayValue(original, before, after json.RawMessage) (json.RawMessage, err
 }
 
 // findMatch returns the index of the member of original that corresponds to name, or -1. It accepts
-// a match that differs in case, unless before or after has a separate member with that exact
-// spelling.
+// a member that differs in case, such as "city" for the name "City". The exception is when one of
+// the objects before and after has a member "city" too, because the two spellings are then
+// different members.
 func findMatch(original, before, after Object, name string) int {
 	i := original.findFold(name)
 	if i < 0 || original[i].Name == name {

@@ -1,5 +1,7 @@
 // Package liveness remembers when each node has last responded, and lets concurrent requests share
-// one probe of a node that may have stopped responding. It starts no goroutines.
+// one probe of a node that may have stopped responding. A probe is a check, supplied by the caller,
+// that sends a cheap request to find out whether the node still responds. The package starts no
+// goroutines.
 package liveness
 
 import (
@@ -41,11 +43,13 @@ func (t *Tracker) RespondedSince(url string, since time.Time) bool {
 	return t.lastResponse[url].After(since)
 }
 
-// IsSilent reports whether a node has stopped responding. It returns the result of probe, unless
-// the node has responded within an eighth of timeout.
+// IsSilent reports whether a node has stopped responding. timeout is how long the caller tolerates
+// a silent node (client.Config.FailoverTimeout). If the node has responded within the last eighth
+// of timeout, IsSilent returns false at once. Otherwise it calls probe and returns the result.
 //
 // Concurrent callers share a running probe. A result of "silent" is also reused for half of
-// timeout, so that requests sent just before the probe ended do not have to wait for another one.
+// timeout, unless the node responds in the meantime, so that requests sent just before the probe
+// ended do not have to wait for another one.
 func (t *Tracker) IsSilent(url string, timeout time.Duration, probe func() (silent bool)) bool {
 	reuseCutoff := time.Now().Add(-timeout / 2)
 	if t.RespondedSince(url, time.Now().Add(-timeout/8)) {

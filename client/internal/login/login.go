@@ -21,6 +21,7 @@ const (
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
 
+	// tokenBytes is the length of a token in a response, before Finish encodes it as text.
 	tokenBytes = 72
 	// grantBytes is the length of the part of a response that the server's MAC covers: the token,
 	// and its lifetime in seconds.
@@ -29,8 +30,8 @@ const (
 	lifetimeMax = 24 * time.Hour
 )
 
-// ErrImpostor reports a response that was not produced for this request by a server of the key's
-// cluster.
+// ErrImpostor reports a response that was not produced for this request by a server of the cluster
+// that issued the API key.
 var ErrImpostor = errors.New("the server has not proved that it knows the API key: check the URL")
 
 // A Key is a parsed API key.
@@ -67,10 +68,14 @@ func ParseKey(text string) (k *Key, ok bool) {
 
 // An Attempt holds the state of one login.
 type Attempt struct {
-	Request []byte // body of POST /login: 8 bytes of the hash of the server's key, then the encrypted request
+	// Request is the body of POST /login: the first 8 bytes of the SHA-256 hash of the server's
+	// public key, followed by the encrypted request.
+	Request []byte
 
-	key       *Key
-	ephemeral hpke.PrivateKey // used for this attempt only
+	key *Key
+	// ephemeral is a key pair for this attempt only. The server encrypts its response to the public
+	// half.
+	ephemeral hpke.PrivateKey
 }
 
 // Begin starts a login to the server at origin (its scheme, host and port). serverKey is the public
@@ -93,8 +98,8 @@ func (k *Key) Begin(serverKey []byte, origin string) (*Attempt, error) {
 	return &Attempt{Request: slices.Concat(serverKeyHash[:8], sealed), key: k, ephemeral: ephemeral}, nil
 }
 
-// requestPlaintext returns the request before encryption: the key's ID, the ephemeral public key,
-// and a signature that binds both to serverKey and origin.
+// requestPlaintext returns the request before encryption: the ID of the API key, the ephemeral
+// public key, and a signature that binds both to serverKey and origin.
 func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, serverKey []byte, origin string) []byte {
 	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
 	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), serverKey, fields, []byte(origin)))...)

@@ -13,13 +13,13 @@ import (
 // may keep reading the request body after the response has arrived; Release prevents that.
 type BorrowedReader struct {
 	abort func()
-	mu    sync.Mutex // guards in, and is held during reads
-	in    io.Reader  // nil after Release
-	err   error      // error from reading in, other than io.EOF
+	mu    sync.Mutex // guards the fields below, and is held during reads
+	in    io.Reader  // the caller's reader; nil after Release
+	err   error      // error that source returned, other than io.EOF
 }
 
-// Borrow lends in to the transport. abort unblocks a pending read of in, and may be nil if reads
-// return on their own.
+// Borrow returns a BorrowedReader through which the transport can read source. abort unblocks a
+// pending read of source, and may be nil if reads return on their own.
 func Borrow(in io.Reader, abort func()) *BorrowedReader { return &BorrowedReader{in: in, abort: abort} }
 
 var errReaderReleased = errors.New("the request is over")

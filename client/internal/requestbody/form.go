@@ -7,8 +7,9 @@ import (
 	"net/textproto"
 )
 
-// A Form is the framing of a multipart form (RFC 7578) with one part for the commands of a batch,
-// followed by one part for each attachment.
+// A Form is the framing of a multipart form (RFC 7578) with which a session saves attachments. The
+// first part has the commands of the save (the JSON body of POST /bulk_docs), and is followed by
+// one part for each attachment.
 type Form struct {
 	ContentType string
 

@@ -1,5 +1,7 @@
 // Package socket is a WebSocket connection whose opening handshake is sent by the caller, so that
-// it gets the same node selection, transport and credentials as any other request.
+// it gets the same node selection, transport and credentials as any other request. The client uses
+// it for client.Store.Changes: it sends watches, each of which selects the changes to report, and
+// the server sends notifications of these changes.
 //
 // Start at [Dial]. A connection has a timer that closes it if the server falls silent.
 package socket

@@ -95,9 +95,9 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower removes from v the writes that the replica or epoch of limit made after limit.Etag, and
-// returns the result. The result includes no write that v does not include. It may lack other
-// writes of v too, if v implies the epoch of limit without listing it.
+// Lower returns v without the writes after limit.Etag of the replica or epoch that the entry limit
+// names. The result includes no write that v does not include. It may lack other writes of v too,
+// if v implies that epoch without listing it.
 func (v Vector) Lower(limit Entry) Vector {
 	next := limit
 	next.Etag++
@@ -163,8 +163,8 @@ func areEpochsOfSameReplica(a, b Entry) bool {
 }
 
 // compareEpochAge orders the epochs of a replica from the oldest to the newest. A later epoch has
-// higher etags, because a replica's etags skip ahead to the clock (docs/adr/0106). The ID breaks
-// ties.
+// higher etags, because the etags of each epoch start at the current time in Unix microseconds
+// (docs/adr/0106). The ID breaks ties.
 func compareEpochAge(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }

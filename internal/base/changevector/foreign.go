@@ -8,32 +8,40 @@ import (
 	"slices"
 )
 
-// This file supports replication between database groups (docs/adr/0101). The vector of an item
-// that came from another group has entries whose tags belong to no node, and it has two parts:
-//   - The version lists the writes that the item includes, wherever they were made. It decides
-//     between competing versions in every group.
-//   - The local part gives the item's position among the changes of this group. Only this part
-//     counts for replication progress and feed positions, so nothing that another group claims can
-//     affect them.
+// This file supports replication between database groups (docs/adr/0101). A group is the set of a
+// database's replicas in one cluster, and an item is anything that is replicated, such as a
+// document or a tombstone.
+//
+// The vector of an item that came from another group has entries whose tags belong to no node. Two
+// parts can be derived from such a vector; a write made in this group belongs to both:
+//   - The version (Vector.Version) lists the writes that the item includes, wherever they were
+//     made. In every group, it decides between competing states of the item.
+//   - The local part (Vector.Local) gives the item's position among the changes of this group. Only
+//     this part counts for replication progress and feed positions, so nothing that another group
+//     claims can affect them.
 //
 // For a vector without such entries, the two parts are equivalent.
 
 // Reserved tags, which no node has.
 const (
-	// RaftTag and TransactionTag mark the entries of cluster-wide transactions.
+	// RaftTag and TransactionTag mark the entries of cluster-wide transactions. The etag of a
+	// RaftTag entry is the transaction's Raft log index. A TransactionTag entry distinguishes the
+	// documents of one transaction.
 	RaftTag        = "RAFT"
 	TransactionTag = "TRXN"
 
-	// ForeignTag replaces the node's tag on a write when it is seen by other groups. ForeignRaftTag
-	// and ForeignTransactionTag replace RaftTag and TransactionTag in the same way.
+	// ForeignTag takes the place of the node's tag in the entry of a write when the vector is sent
+	// to another group. ForeignRaftTag and ForeignTransactionTag replace RaftTag and TransactionTag
+	// in the same way.
 	ForeignTag            = "FRGN"
 	ForeignRaftTag        = "FRFT"
 	ForeignTransactionTag = "FTRX"
 	// ReceivedTag marks the replica that received an item from another group, with that replica's
 	// etag at the time. The entry belongs to the local part, and does not count as a write.
 	ReceivedTag = "RCVD"
-	// HolderTag marks a group that is known to hold this version, so that the version is not sent
-	// to that group again. Instead of an etag, the entry has the version's Fingerprint.
+	// HolderTag marks an entry that names a group that is known to have this version of the item
+	// already, so that the version is not sent to that group again. The entry's DatabaseID
+	// identifies the group, and its Etag is the version's Fingerprint.
 	HolderTag = "HLDR"
 )
 
@@ -141,17 +149,18 @@ func (v Vector) Sum() (sum int64) {
 	return sum
 }
 
-// Fingerprint returns the value that a HolderTag entry has for a version: the sum of the version's
-// etags.
+// Fingerprint returns the value that a HolderTag entry has in place of an etag, to identify a
+// version: the sum of the version's etags.
 //
 // Some rows, such as those of counters and time series, are merged from the changes of several
 // replicas, so the version alone does not determine their content. For such a row, the caller must
 // pass the content too. The fingerprint is then the low 35 bits of the sum, followed by 28 bits of
 // a checksum of the content.
 //
-// A later version has a greater fingerprint unless the sum wraps around, so Merge normally keeps
-// the latest. If it does not, the fingerprint fails to match a version that the group does hold,
-// which only causes the item to be sent again.
+// Of two HolderTag entries for one group, Merge keeps the greater fingerprint, as it would an etag.
+// That is the fingerprint of the later version, unless the sum has wrapped around. If Merge keeps
+// the wrong entry, the fingerprint fails to match a version that the group does have, which only
+// causes the item to be sent again.
 func Fingerprint(version Vector, content ...[]byte) int64 {
 	if len(content) == 0 {
 		return version.Sum() & math.MaxInt64

@@ -7,8 +7,10 @@ import (
 
 // An Entry records that a version includes all writes of one replica up to Etag.
 type Entry struct {
-	Tag  string // the node's human-readable tag: 1 to TagBytesMax capital letters
-	Etag int64  // not negative
+	// Tag is the node's human-readable tag, or one of the reserved tags in foreign.go. It has 1 to
+	// TagBytesMax capital letters.
+	Tag  string
+	Etag int64 // not negative
 	// DatabaseID identifies a replica of the database, or an epoch of a replica, and is
 	// DatabaseIDBytes long. Together with Tag, it identifies the writer.
 	DatabaseID string
@@ -108,8 +110,9 @@ func Union(a, b Vector) Vector {
 	return append(append(merged, a...), b...)
 }
 
-// Intersect returns the greatest vector that both a and b include. It has the lesser etag for each
-// entry that they share.
+// Intersect returns the entries that both a and b list, each with the lesser of its two etags. That
+// is the greatest vector that both include, except that Intersect ignores the epochs that a vector
+// implies without listing them.
 func Intersect(a, b Vector) Vector {
 	var intersection Vector
 	for len(a) > 0 && len(b) > 0 {

@@ -16,17 +16,18 @@ const (
 	allHours = 1<<24 - 1
 )
 
-// Next returns the first time later than after that matches s in the given zone, or zero if there
-// is none.
+// Next returns the first time that matches s in the given zone and is strictly later than the given
+// time. It returns the zero time if there is none.
 //
-// Across a daylight saving change, a schedule that matches every hour follows elapsed time. Any
-// other schedule runs once for each wall-clock time that it matches: a skipped time runs at the
+// Across a daylight saving change, a schedule that matches every hour keeps its rhythm in elapsed
+// time: it runs in both occurrences of a repeated hour, and does not make up for a skipped hour.
+// Any other schedule runs once for each wall-clock time that it matches: a skipped time runs at the
 // moment of the change, and a repeated time runs at its first occurrence.
 func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	from := after.Add(time.Nanosecond)
 	// Each iteration searches one period in which the zone has a constant offset from UTC: the
-	// period from start to end, which contains t. Unless s matches every hour, two rules apply at
-	// the bounds of a period:
+	// period from start to end, which contains t. The variable from is the earliest time that may
+	// still be returned. Unless s matches every hour, two rules apply at the bounds of a period:
 	//   - If the clocks were set back at start, the wall-clock times until repeatedUntil have
 	//     already occurred in the previous period, so the search skips them.
 	//   - If the clocks are set forward at end, and the match is one of the wall-clock times that

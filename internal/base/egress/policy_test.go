@@ -39,8 +39,9 @@ func (n *fakeNetwork) attach(p egress.Policy) egress.Policy {
 	return p
 }
 
-// wantDial dials host, which resolves to addrs. If refusal is empty, a connection must be
-// attempted. Otherwise the dial must be refused with an error that contains refusal.
+// wantDial dials port 443 of host, which resolves to the space-separated addrs. If refusal is
+// empty, a connection must be attempted. Otherwise the dial must be refused with an error that
+// contains refusal.
 func wantDial(t *testing.T, p egress.Policy, host, addrs, refusal string) {
 	t.Helper()
 	n := &fakeNetwork{answers: []string{addrs}}

@@ -45,6 +45,10 @@ func (p *Parser) buildIndex(v Value, width int) bool {
 // offsets converted from the old text to the new one. origin is the offset in the old text at which
 // the new text begins. start is the offset of v's entry in the new text.
 //
+// It reuses the parser's code for writing a table. It pushes v's entries onto the stack p.slots as
+// a scan would, copies their fingerprints or their sorted order from the old table, and calls
+// appendTable.
+//
 // An entry begins at its head: the name in an object, and the value in an array, for which Entry
 // returns the zero Value as the name.
 func (p *Parser) copyTable(v Value, origin, start uint32) {

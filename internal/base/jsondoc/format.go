@@ -23,6 +23,9 @@ import "encoding/binary"
 //	count       1      n, if n < countLong
 //	            5      otherwise n in four bytes, then countLong
 //
+// A fingerprint is a one-byte hash of a field's name (see name.go). A field number is the position
+// of a field in its object, starting at 0.
+//
 // An entry of an object starts at the opening quote of its name, and an entry of an array starts at
 // its value. A slot normally holds the text offset at which its entry starts. If the entry's value
 // has a table of its own, the slot instead has its highest bit set, and holds the distance from the

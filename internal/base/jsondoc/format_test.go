@@ -56,7 +56,7 @@ func TestFormat_FingerprintsNeverChange(t *testing.T) {
 	check := func(name string, want byte) {
 		t.Helper()
 		doc := mustParse(t, fmt.Sprintf(`{%q:0}`, name))
-		const trailerBytes = 2 + 1 // start and count
+		const trailerBytes = 2 + 1 // the parts "start" and "count" that follow the fingerprint in the table
 		if got := doc[len(doc)-trailerBytes-1]; got != want {
 			t.Errorf("fingerprint of %q: got %#02x, want %#02x", name, got, want)
 		}

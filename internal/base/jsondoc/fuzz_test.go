@@ -76,7 +76,8 @@ func isStricterRule(text []byte, msg string) bool {
 }
 
 // FuzzCheck checks that Check never panics, and that every value of an accepted document can be
-// read.
+// read. The handmade seed is a document whose header claims five bytes of text, but that has only
+// one.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range seeds() {
 		if doc, err := jsondoc.Parse([]byte(seed)); err == nil {

@@ -6,9 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
-// Member evaluates one step of a path in a query or an index, such as Year in OrderedAt.Year. It is
-// like Field, except that if v is a string that holds a date, it returns the named component of
-// that date (see timestamp.AppendPart). ok is false if v has no such field or component.
+// Member evaluates one element of a path as queries and index definitions write it, such as Year in
+// OrderedAt.Year. It is like Field, except that if v is a string that holds a date, it returns the
+// named component of that date (see timestamp.AppendPart). ok is false if v has no such field or
+// component.
 func (v Value) Member(name string) (value Value, ok bool) {
 	if v.Kind() == String {
 		return v.datePart(name)

@@ -214,9 +214,9 @@ func drawText(t *rapid.T) []byte {
 	return appendRandomValue(t, nil, rapid.IntRange(0, 4).Draw(t, "depth"))
 }
 
-// appendRandomValue appends a value whose arrays and objects nest at most depth levels deep. The
-// drawn kinds 0 to 5 are scalars, 6 and 7 are arrays, and 8 and 9 are objects; a type with more
-// numbers is drawn more often.
+// appendRandomValue appends a value whose arrays and objects nest at most depth levels deep. It
+// draws kind from 0 to 9: 0 to 5 select scalars, 6 and 7 an array, and 8 and 9 an object. Several
+// values of kind select the same JSON type, to make that type more likely.
 func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 	dst = appendRandomSpace(t, dst)
 	kindMax := 5

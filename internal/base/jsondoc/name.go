@@ -101,9 +101,9 @@ func matchBytes(x uint64, fp byte) uint64 {
 	return (x - ones) &^ x & highs
 }
 
-// scanName scans the field name whose opening quote is at offset i of the input, and pushes a slot
-// for the field. It returns the input offset after the closing quote. For the first linearFieldsMax
-// fields of an object, it returns an error if the name is a duplicate.
+// scanName scans the field name whose opening quote is at offset i of the input, and pushes the
+// field onto the stack p.slots. It returns the input offset after the closing quote. For the first
+// linearFieldsMax fields of an object, it returns an error if the name is a duplicate.
 //
 // In the body, i and end are offsets in the input, start is the offset of the name in the canonical
 // text, and n is the length of the canonical name without its quotes.
@@ -115,8 +115,9 @@ func (p *Parser) scanName(i int) (int, error) {
 		return 0, err
 	}
 	raw := p.buf[i+1:]
-	// An escape was rewritten, so only the first part of the name is at its canonical offset. Move
-	// the rest too, and read the name from that offset.
+	// The method scanString rewrote an escape in the name. That moved the name to its canonical
+	// offset only up to the last such escape (see Parser.gap). Move the rest too, and read the name
+	// from its canonical offset.
 	if p.compacted != compactedBefore {
 		p.compactTo(end)
 		raw = p.buf[start+1:]
@@ -136,9 +137,9 @@ func (p *Parser) scanName(i int) (int, error) {
 	return end, nil
 }
 
-// isDuplicate reports whether the object whose first slot is base already has a field with the
-// given name. The name begins at start in the canonical text, has n bytes between its quotes, and
-// has the fingerprint fp. The input has been scanned up to offset i.
+// isDuplicate reports whether the innermost object, whose fields are p.slots[base:p.top], already
+// has a field with the given name. The name begins at start in the canonical text, has n bytes
+// between its quotes, and has the fingerprint fp. The input has been scanned up to offset i.
 func (p *Parser) isDuplicate(base, start, n int, fp byte, i int) bool {
 	for k := base; k < p.top; k += 8 {
 		for m := matchBytes(le64(p.fingerprints[k:]), fp); m != 0; m &= m - 1 {
@@ -154,8 +155,8 @@ func (p *Parser) isDuplicate(base, start, n int, fp byte, i int) bool {
 	return false
 }
 
-// sameName reports whether the field in the given slot has the name that begins at start and has n
-// bytes between its quotes. The input has been scanned up to offset i.
+// sameName reports whether the field in p.slots[slot] has the name that begins at start in the
+// canonical text and has n bytes between its quotes. The input has been scanned up to offset i.
 func (p *Parser) sameName(slot, start, n, i int) bool {
 	p.compactTo(i) // both names must be at their canonical offsets
 	other := p.entryStart(p.slots[slot])
@@ -169,8 +170,9 @@ type nameRef struct {
 	field int32
 }
 
-// sortNames sorts the fields in the slots from base to the top by name, into p.names. It returns
-// the index of the first field that repeats an earlier name, or -1 if there is none.
+// sortNames sorts the fields in p.slots[base:p.top] by name, into p.names. It returns the position
+// in the object, starting at 0, of the first field that repeats an earlier name, or -1 if there is
+// none.
 func (p *Parser) sortNames(base int) (duplicate int) {
 	p.names = p.names[:0]
 	for k := base; k < p.top; k++ {

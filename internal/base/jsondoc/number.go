@@ -11,6 +11,7 @@ const safeDigitsMax = 300
 
 // scanNumber scans the number at offset i (RFC 8259, section 6), and returns the offset after it.
 // The number keeps its spelling. A well-formed number is rejected only if it overflows a float64.
+// The loops need no test for the end of the input, because zero bytes follow it (see padBytes).
 func (p *Parser) scanNumber(i int) (int, error) {
 	buf := p.buf
 	start := i
@@ -70,4 +71,5 @@ func (p *Parser) checkRange(start, end int) (int, error) {
 	return end, nil
 }
 
+// isDigit needs only one comparison, because the subtraction wraps around for bytes below '0'.
 func isDigit(c byte) bool { return c-'0' <= 9 }

@@ -13,9 +13,9 @@ const padBytes = 8
 // memory, so after warming up it does not allocate. A Parser must not be used by more than one
 // goroutine at a time.
 type Parser struct {
-	text []byte // the input
-	buf  []byte // copy of text, followed by padBytes; made canonical in place
-	n    int    // len(text)
+	text []byte // the JSON as the caller passed it; never modified
+	buf  []byte // copy of input, followed by padBytes zero bytes; made canonical in place
+	n    int    // len(input)
 
 	// Making the text canonical removes white space and shortens escapes, so the bytes after them
 	// have to move toward the start of buf. They are moved lazily, by compactTo.
@@ -46,12 +46,13 @@ type Parser struct {
 
 // A frame is an array or object that is still open.
 type frame struct {
-	base   int32 // index of its first slot
+	base   int32 // position of its first entry in Parser.slots
 	object bool
 }
 
 // tableMark flags an element of Parser.slots that holds the end of a table in Parser.index. All
-// offsets are below 1<<31.
+// offsets are below 1<<31, so the bit is free. It is never stored: appendTable replaces it with
+// slotFlag, whose position depends on the offset width.
 const tableMark = 1 << 31
 
 // parsers is a pool for callers that parse too rarely to keep their own Parser.
@@ -87,10 +88,12 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 }
 
 // appendAtWidth appends the document with the smallest offset width that fits. The parameter width
-// is a first guess from the length of the input, and is nearly always right. The guess is too small
-// if the index is too large for that width; the text is then encoded again with a larger one. It is
-// too large if the canonical text is so much shorter than the input that a smaller width may
-// suffice; the canonical text is then encoded again from that smaller width.
+// is a first guess from the length of the input, and is nearly always right. It can be wrong in two
+// ways:
+//   - The index is too large for the guessed width. The text is then encoded again with a larger
+//     width.
+//   - The canonical text is so much shorter than the input that a smaller width may suffice. The
+//     canonical text is then encoded again, with that smaller width as the guess.
 func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 	out, ok, err := p.tryWidth(dst, text, width)
 	for err == nil && !ok {
@@ -147,8 +150,8 @@ func (p *Parser) reset(text, buf []byte, width int) {
 	}
 }
 
-// growSlots enlarges the slot stack. fingerprints is eight bytes longer than slots, so that eight
-// bytes can be loaded at any index.
+// growSlots enlarges the slot stack. p.fingerprints is eight bytes longer than p.slots, so that
+// eight fingerprints can be loaded at the position of any slot.
 func (p *Parser) growSlots() {
 	n := max(64, 2*len(p.slots))
 	slots := make([]uint32, n)

@@ -62,7 +62,7 @@ func TestParse_ProducesCanonicalText(t *testing.T) {
 	wantUnchanged(`"\udc01\udc02 \ud801\ud802"`)
 	// names are canonicalized like other strings
 	check(`{"\u0061\/":1, "\ud800":2, "\ud801":3, "\u0000":4}`, `{"a/":1,"\ud800":2,"\ud801":3,"\u0000":4}`)
-	// text that is moved because of escapes and white space stays intact
+	// removing white space and escapes shifts the text after them, which must stay intact
 	check(`{ "aaaaaaaaaaaaaaaaaaaa\/bbbbbbbbbbbbbbbbbbb" : "cccccccccccc\u001Fdddddddddddd" , "e":"f" }`,
 		`{"aaaaaaaaaaaaaaaaaaaa/bbbbbbbbbbbbbbbbbbb":"cccccccccccc\u001fdddddddddddd","e":"f"}`)
 }
@@ -185,7 +185,9 @@ func TestAppend_DoesNotAllocateOnceWarm(t *testing.T) {
 	}
 }
 
-// widthTexts returns texts with sizes around the boundaries at which the offset width grows.
+// widthTexts returns texts with sizes around the points at which the encoding needs wider integers
+// (see format.go). The width of an offset grows from 2 to 3 bytes at 32 KiB of text, and to 4 bytes
+// at 8 MiB.
 func widthTexts() []string {
 	var texts []string
 	for _, boundary := range []int{1 << 15, 1 << 23} {
@@ -194,9 +196,10 @@ func widthTexts() []string {
 			texts = append(texts, `{"a":"`+filler+`","b":[7]}`)
 		}
 	}
-	// indexes that need a larger width than their text
+	// texts below 32 KiB whose index, not the text itself, is too large for 2-byte offsets
 	texts = append(texts, "["+strings.Repeat("[1],", 8000)+"0]", "["+strings.Repeat("1,", 16380)+"[2]]")
-	// counts that take one byte or five
+	// arrays of around 255 elements, from which a table's count of entries takes five bytes instead
+	// of one
 	for _, n := range []int{253, 254, 255, 256} {
 		texts = append(texts, "["+strings.Repeat(`[1,{"a":2}],`, n-1)+"[2]]")
 	}

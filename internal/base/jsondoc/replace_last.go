@@ -30,6 +30,9 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	// replaces the old value's tables with the single table of the new value. That changes the
 	// distance from the root's table to each kept table by indexGrowth, so the root's slots are
 	// adjusted by that amount.
+	//
+	// The result is assembled in the order of format.go: the header, the text, the kept tables, the
+	// new value's table with its slots converted to offsets in the new text, and the root's table.
 	flag, rootSlots, keptTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range rootFieldCount - 1 {
 		if slot := getUint(d, rootSlots+i*w, w); slot&flag != 0 {

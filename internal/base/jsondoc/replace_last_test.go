@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// TestReplaceLast_MatchesParse replaces the field "last" of an object with random earlier fields.
-// The old and the new value are each one of three fixed objects, or random if "" is drawn.
-// ReplaceLast may decline, but if it succeeds, the result must be what Parse produces for the new
-// text.
+// TestReplaceLast_MatchesParse builds an object that has some random fields followed by the field
+// "last", and replaces the value of "last". The old and the new value are each one of three fixed
+// objects, or random if "" is drawn. ReplaceLast may decline, but if it succeeds, the result must
+// be what Parse produces for the new text.
 func TestReplaceLast_MatchesParse(t *testing.T) {
 	successCount := 0
 	rapid.Check(t, func(t *rapid.T) {

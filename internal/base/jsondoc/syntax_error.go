@@ -70,6 +70,8 @@ func (p *Parser) word(i int) string {
 	return string(p.text[i:k])
 }
 
+// isLetter reports whether c is an ASCII letter. Setting the bit 0x20 converts a letter to lower
+// case, and the subtraction wraps around for bytes below 'a'.
 func isLetter(c byte) bool { return (c|0x20)-'a' < 26 }
 
 func (p *Parser) depthError(i int) error {

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// check takes a name and the expected text of its value, or "" if Field must not find the name.
+// The arguments of check are a name and the expected text of its value, or "" if Field must not
+// find the name.
 func TestField(t *testing.T) {
 	doc := mustParse(t, `{"a":1,"b":{"c":[true,{"d":"e"}]},"a\"b":2,"\ud800":3,"\\":4,"\u0000":5,"한":6,"":7,"nine bytes and more":8}`)
 	check := func(name, want string) {
@@ -42,7 +43,7 @@ func TestField(t *testing.T) {
 	check("\xFF", "")
 	// nested fields are not found
 	check("c", "")
-	// other kinds have no fields
+	// an empty object, and values that are not objects, have no fields
 	for _, text := range []string{`null`, `"a"`, `["a"]`, `[]`, `{}`, `1`} {
 		if v, ok := mustParse(t, text).Root().Field("a"); ok || v.Kind() != jsondoc.Null {
 			t.Errorf("Field(a) of %s = %q, want no field", text, v.Raw())
@@ -53,8 +54,12 @@ func TestField(t *testing.T) {
 	}
 }
 
-// The sizes lie around the boundaries of the format: 8 fingerprints per word, 128 fields for a
-// linear search, and 255 for a long count. Multiplying by the prime 7919 shuffles the names.
+// The numbers of fields lie around the boundaries of the format (see format.go). Field compares the
+// fingerprints (one-byte hashes) of 8 names at a time. An object with more than 128 fields has a
+// sorted list of its names instead of fingerprints. From 255 fields, the count in its table takes
+// five bytes instead of one.
+//
+// Multiplying by the prime 7919 shuffles the names.
 func TestField_FindsEveryFieldAtAnyObjectSize(t *testing.T) {
 	for _, n := range []int{1, 7, 8, 9, 64, 127, 128, 129, 130, 254, 255, 256, 257, 1000, 20000} {
 		var b strings.Builder
@@ -283,7 +288,7 @@ func TestWalk(t *testing.T) {
 	check("''", `5`)
 	check("'a'b")
 	check("'a")
-	// dictionaries
+	// $Keys and $Values select all names and all values of an object
 	check("a.'c.d'.$Keys", `"e"`)
 	check("a.'c.d'.$Values", `"z"`)
 	check("lines.$Values[].id", `1`, `2`)

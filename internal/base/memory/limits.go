@@ -17,9 +17,9 @@ const (
 	// idleBytesPerSecond is the highest allocation rate at which a process counts as idle. It
 	// allows for the cost of monitoring.
 	idleBytesPerSecond = 4 << 20
-	// scavengeBytesMin is how much must have been allocated since memory was last returned to the
-	// operating system before a Scavenger asks for that again. It takes a garbage collection, which
-	// is not worthwhile for less.
+	// scavengeBytesMin is how much the process must have allocated since it last returned memory to
+	// the operating system, before a Scavenger decides to return memory again. Returning memory
+	// costs a garbage collection, which is not worthwhile for less.
 	scavengeBytesMin = 8 << 20
 
 	// addressWarnPercent and addressClearPercent are the levels of address space usage at which a

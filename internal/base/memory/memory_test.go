@@ -122,8 +122,8 @@ func TestWithLimit_OnlyLowersLimit(t *testing.T) {
 	wantSource(100*gib, memory.Physical)
 }
 
-// A cgroup has its limit minus its usage available, plus its inactive file pages. In the first
-// case, that is 1000000 - 900000 + 500000.
+// The available memory of a cgroup is its limit, minus its usage, plus its inactive file pages. In
+// the first case, that is 1000000 - 900000 + 500000.
 func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	check := func(name string, files map[string]string, want int64, wantOK bool) {
 		t.Helper()

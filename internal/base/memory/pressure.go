@@ -9,7 +9,8 @@ import (
 // Severity is the level of memory pressure. Monitoring exposes the numeric values.
 type Severity uint8
 
-// The levels of memory pressure.
+// The levels of memory pressure, from the least to the most severe. The names Low and ExtremelyLow
+// describe the available memory, not the pressure.
 const (
 	Normal       Severity = iota
 	Low                   // available memory is below Status.LowBytes

@@ -9,7 +9,7 @@ type Profile struct {
 	FlushAboveBytes   int64 // dirty pages that accumulate before a flush to the data file
 	MaxUnflushedBytes int64 // limit for all page versions in memory
 	PoolBytesMax      int64 // free page buffers retained for later transactions
-	TxPageBytesMax    int64 // pages that a transaction may hold if files are not mapped
+	TxPageBytesMax    int64 // pages that one transaction may pin in memory if the data file is not mapped
 	PulseBytes        int64 // data that a long read consumes before it moves to a new snapshot
 	BatchBytesMax     int64 // documents that one group commit writes
 	// DeliveryBytes limits the batches held by subscription workers, across all databases. ETL

@@ -11,8 +11,10 @@ import (
 	"time"
 )
 
-// A Reading is a sample of the process's memory statistics for monitoring. Unlike a Report, it is
-// limited to statistics that take only microseconds to collect, so it can be taken often.
+// A Reading is a sample of the process's memory statistics, for the server's metrics. Unlike a
+// Report, it is limited to statistics that take only microseconds to collect, so it can be taken
+// often. The Step methods of this package do not use this type: each takes a measurement of its
+// own.
 type Reading struct {
 	ResidentBytes int64 // 0 if the operating system does not report it
 	HeapBytes     int64 // heap objects, including garbage that has not been collected

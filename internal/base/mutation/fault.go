@@ -15,7 +15,7 @@ const (
 	SkipHeaderSync Fault = "skip-header-sync"
 	// only one of the two headers is written before journals are retired
 	OneHeader Fault = "one-header"
-	// a commit is acknowledged although its record was not written
+	// a commit is acknowledged although its journal record was not written
 	LoseRecord           Fault = "lose-record"
 	PublishBeforeDurable Fault = "show-early" // readers see a commit before it is durable
 	// a commit succeeds although the commit that it builds on failed
@@ -24,9 +24,10 @@ const (
 	KeepStaleEncoding Fault = "keep-early"
 	RetireEarly       Fault = "retire-early"      // one journal too many is retired
 	TrustTornRecord   Fault = "trust-torn-record" // record hashes are not verified
-	// a corrupt record in the middle is treated as the end of the log
-	AcceptGap           Fault = "accept-gap"
-	DiffMissesEnd       Fault = "diff-misses-end"   // changes in the last word of a page are not logged
+	// a corrupt record in the middle of the journals is treated as their end
+	AcceptGap Fault = "accept-gap"
+	// changes in the last 8 bytes of a page are not written to the journal
+	DiffMissesEnd       Fault = "diff-misses-end"
 	TrustPages          Fault = "trust-pages"       // page checksums are not verified
 	AcceptMisplacedPage Fault = "trust-place"       // a page at another page's location is accepted
 	KeepVerifiedMark    Fault = "trust-old-verdict" // a rewritten page still counts as verified
@@ -41,26 +42,29 @@ const (
 	SplitLosesEntry Fault = "split-loses-entry" // a leaf split occasionally loses an entry
 	ReuseNonce      Fault = "reuse-nonce"       // all flushes encrypt with the same nonce
 	// encrypted pages are written without first saving the page images that repair torn writes
-	SkipImages   Fault = "skip-images"
-	AcceptPlain  Fault = "accept-plain"  // an encrypted environment accepts plaintext journal records
-	SkipWipe     Fault = "keep-clear"    // decrypted pages are not wiped
-	UnmarkedSwap Fault = "unmarked-swap" // a compaction swaps files before its marker is durable
+	SkipImages  Fault = "skip-images"
+	AcceptPlain Fault = "accept-plain" // an encrypted environment accepts plaintext journal records
+	SkipWipe    Fault = "keep-clear"   // decrypted pages are not wiped
+	// a compaction swaps in the new files before the marker file that records the swap is durable
+	UnmarkedSwap Fault = "unmarked-swap"
 	// a compression dictionary from a rolled-back transaction is used
 	KeepLostDictionary Fault = "keep-lost-dictionary"
 )
 
-// Faults in exports (storage.Export) and log holds (storage.LogHold). A hold keeps the journals
-// that a backup still needs.
+// Faults in exports (storage.Export) and log holds (storage.LogHold). An export reads the live
+// pages of an environment for a backup. A hold keeps the journals that a backup still needs from
+// being retired.
 const (
 	IgnoreHolds Fault = "ignore-holds" // journals that a backup has not read are retired
 	ForgetHolds Fault = "forget-holds" // a hold does not survive a restart
-	LateHeader  Fault = "late-header"  // an export returns the current header, not the one from its start
+	// an export returns the environment's current header, not the header from when the export began
+	LateHeader Fault = "late-header"
 	// an incremental export omits the first transaction after the previous backup
 	SkipFirstIncrementalTx Fault = "since-high"
 	TruncateRun            Fault = "cut-run" // an export copies only the first page of a run
 )
 
-// Faults in the layers above storage: documents, document extensions and the write loop.
+// Faults in the layers above storage: documents, document extensions and group commit.
 const (
 	KeepCounters Fault = "keep-counters" // deleting a document leaves its counters behind
 	// a revision lists attachments without holding references to their contents
@@ -110,9 +114,11 @@ const (
 const (
 	AckBeforeDurable Fault = "promise-early" // votes and acknowledgments are sent before they are durable
 	ForgetVote       Fault = "forget-vote"   // a vote is not persisted unless entries are persisted with it
-	// the commit index is not persisted, so a restarted node forgets what it has acted on
-	ForgetCommit  Fault = "forget-commit"
-	ReuseContext  Fault = "reuse-context"  // a ReadIndex request reuses the context of an earlier one
+	// the commit index is not persisted, so a restarted node no longer knows that entries that it
+	// has applied are committed
+	ForgetCommit Fault = "forget-commit"
+	// a ReadIndex request reuses the ID of an earlier request, whose response may be outdated
+	ReuseContext  Fault = "reuse-context"
 	ReadUnapplied Fault = "read-unapplied" // a read does not wait until committed entries are applied
 	ReuseID       Fault = "reuse-id"       // a node that rejoins reuses its old Raft ID
 	ForgetMembers Fault = "forget-members" // a snapshot has the membership of the previous snapshot
@@ -125,7 +131,8 @@ const (
 // Faults in the guarantees that a cluster gives its clients. test/histories detects them.
 const (
 	SkipGuard Fault = "skip-guard" // a cluster-wide transaction does not check its atomic guards, and loses updates
-	// a cluster-wide session loads without confirming with a quorum that the node is up to date
+	// a cluster-wide session loads documents without confirming with a quorum that the node is up
+	// to date
 	StaleLoad Fault = "stale-load"
 )
 
@@ -153,11 +160,12 @@ const (
 
 // Faults in the gossip through which nodes exchange their status.
 const (
-	TakeOlder           Fault = "take-older"    // an older status of a node replaces a newer one
-	KeepRemoved         Fault = "keep-removed"  // the status of a removed node is kept
-	IgnoreRestartedNode Fault = "keep-life"     // a node whose clock was set back is ignored after a restart
-	ForgetAge           Fault = "forget-age"    // a status relayed by another node counts as current
-	SendInOrder         Fault = "send-in-order" // when space is short, the same nodes are omitted every time
+	TakeOlder           Fault = "take-older"   // an older status of a node replaces a newer one
+	KeepRemoved         Fault = "keep-removed" // the status of a removed node is kept
+	IgnoreRestartedNode Fault = "keep-life"    // a node whose clock was set back is ignored after a restart
+	ForgetAge           Fault = "forget-age"   // a status relayed by another node counts as current
+	// when not all statuses fit in a message, the statuses of the same nodes are omitted every time
+	SendInOrder Fault = "send-in-order"
 )
 
 // Faults in the queue of a subscription. Its model test detects them.
@@ -173,10 +181,11 @@ const (
 
 // Faults in writing backups. The tests of tasks/backup detect them.
 const (
-	ManifestEarly   Fault = "manifest-early"   // a manifest is stored before its last file is safely stored
-	ShipUnconfirmed Fault = "ship-unconfirmed" // a log file counts as shipped although its upload failed
-	RetainUnproven  Fault = "retain-unproven"  // old backups are removed after a failed restore drill
-	// a resumed snapshot does not recopy what changed after it was interrupted
+	ManifestEarly Fault = "manifest-early" // a manifest is stored before its last file is safely stored
+	// a file of journal records counts as stored in the target although its upload failed
+	ShipUnconfirmed Fault = "ship-unconfirmed"
+	RetainUnproven  Fault = "retain-unproven" // old backups are removed after a failed restore drill
+	// a resumed snapshot backup does not recopy the pages that changed after it was interrupted
 	ResumeWithoutRecopy Fault = "resume-blind"
 	// a database that was reverted to an earlier state continues its timeline
 	KeepTimeline Fault = "keep-timeline"
@@ -198,6 +207,7 @@ const (
 	// the sender reports its own last etag as the position in the feed of each other replica,
 	// instead of how far it has received that feed
 	UseSenderEtagForReplicas Fault = "hold-on-sender"
-	// a sender with restricted access can attach any stored content by naming its hash
+	// a sender with restricted access can obtain the content of any stored attachment for its own
+	// document, by naming the content's hash
 	TrustHash Fault = "trust-hash"
 )

@@ -18,8 +18,8 @@ const module = "github.com/rookerydb/rookery"
 const Unknown = "dev"
 
 // stamped is the stamp that the Makefile sets through the linker; the Makefile disables Go's own
-// VCS information. A stamp is a string that identifies the commit of a build, in the format of
-// archived, here optionally followed by ",dirty".
+// VCS information. A stamp is a string that identifies the commit of a build, and has the format
+// "commit time,hash,output of git describe". The Makefile's stamp may also end with ",dirty".
 var stamped string
 
 // archived is "commit time,hash,output of git describe" in a source archive, and a placeholder in a

@@ -13,7 +13,9 @@ import "strings"
 // Nearest returns the candidate with the smallest edit distance from word, or "" if none is within
 // editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
-	word = strings.ToLower(word) // before comparing lengths, because this can change the length in bytes
+	// Convert to lower case before comparing lengths, because the conversion can change the length
+	// in bytes.
+	word = strings.ToLower(word)
 	bestDistance, best := editsMax+1, ""
 	for _, c := range candidates {
 		if d := len(word) - len(c); d >= bestDistance || -d >= bestDistance {

@@ -23,9 +23,11 @@ const (
 
 // A Program is an executable with its arguments.
 type Program struct {
-	Path      string        // empty if no program is configured
-	Arguments string        // separated by spaces; use quotes to include spaces
-	Timeout   time.Duration // must be positive; on Unix, the program's children are killed too
+	Path      string // empty if no program is configured
+	Arguments string // separated by spaces; use quotes to include spaces
+	// Timeout is how long the program may run before it is killed, on Unix together with its
+	// children. It must be positive.
+	Timeout time.Duration
 }
 
 // A Request specifies the operation that a program should perform, so that one program can serve

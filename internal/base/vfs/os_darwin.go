@@ -37,11 +37,12 @@ func reserve(f *os.File, off, length int64) (bool, error) {
 	return false, nil
 }
 
-// discard does nothing, because this platform can deallocate only whole blocks of its own size.
+// discard does nothing, because this platform can deallocate only ranges that are aligned to the
+// file system's block size.
 func discard(*os.File, int64, int64) error { return nil }
 
-// writeThrough follows each write with a flush of the drive's cache, because no open flag does
-// both.
+// writeThrough follows each write with a flush of the drive's cache, because this platform has no
+// flag for open(2) that makes a write flush that cache too.
 type writeThrough struct {
 	file *os.File
 }

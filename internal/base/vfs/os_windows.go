@@ -70,7 +70,8 @@ func syncDir(dir string) error {
 
 func syncFile(f *os.File) error { return f.Sync() }
 
-// writeBack does nothing, because Windows has no equivalent call.
+// writeBack does nothing, because Windows has no equivalent of sync_file_range(2), with which Linux
+// writes back dirty pages without syncing them.
 func writeBack(*os.File) error { return nil }
 
 // reserve does nothing and returns false. The caller then extends the file, which on NTFS also
@@ -108,7 +109,7 @@ func isExhausted(err error) bool {
 	return false
 }
 
-// discard does nothing, because it would require sparse files.
+// discard does nothing, because Windows can free the blocks of a range only in a sparse file.
 func discard(*os.File, int64, int64) error { return nil }
 
 // writeThrough uses FILE_FLAG_WRITE_THROUGH, with which NTFS sends each write to the disk with

@@ -13,8 +13,8 @@ import (
 // The test evicts the second half of a file from the page cache, reads the whole file with
 // ReadOnce, and checks that the second half is still not cached.
 func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
-	// The kernel caches pages in groups (folios). This is a multiple of the largest, so that no
-	// group spans both halves.
+	// The kernel caches pages in groups (folios). halfBytes is a multiple of the largest group
+	// size, so that no group spans both halves of the file.
 	const halfBytes = 4 << 20
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*halfBytes/8)
 	must := func(err error) {

@@ -15,8 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Bootstrap writes the initial log of a new cluster to dir, for the node with the given tag. All
-// nodes are voters, and must be sorted by tag.
+// Bootstrap writes the initial Raft log of a new cluster to dir, for the node with the given tag.
+// The log consists of one snapshot, at index 1 and term 1, which holds the JSON of a cluster state
+// with the given nodes and a fixed cluster ID. All nodes are voters, and must be sorted by tag.
 func Bootstrap(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
 	t.Helper()
 	text, err := json.Marshal(map[string]any{

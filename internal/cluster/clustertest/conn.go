@@ -33,8 +33,8 @@ type memConn struct {
 var errReset = &net.OpError{Op: "write", Net: "memory", Err: syscall.ECONNRESET}
 
 // writeOutcome describes what the network does to one write: it drops the write silently (lost),
-// resets the connection, or delivers packets. There may be no packets or several because of message
-// faults.
+// resets the connection, or delivers packets. A write normally yields one packet, but none or
+// several if Raft messages are dropped, duplicated or reordered (see applyMessageFaults).
 type writeOutcome struct {
 	lost, reset bool
 	packets     []packet
@@ -182,7 +182,7 @@ func directionIndex(forReader bool) int {
 	return 1
 }
 
-// wait blocks until the stream changes or the time until is reached. A zero until means no timeout.
+// wait blocks until the stream changes, or until the time wakeAt. A zero wakeAt means no timeout.
 // s.mu must be held.
 func (s *stream) wait(forReader bool, until time.Time) {
 	if i := directionIndex(forReader); !until.IsZero() {

@@ -122,7 +122,7 @@ func (n *Network) isCut(from, to string) bool {
 	return n.cutLinks[[2]string{from, to}] || n.cutLinks[[2]string{from, ""}] || n.cutLinks[[2]string{"", to}]
 }
 
-// port is the Port of one start of a node.
+// port implements Port. A node gets a new port each time it starts.
 type port struct {
 	network *Network
 	address string

@@ -13,8 +13,8 @@
 // A Table does no I/O, reads no clock and starts no goroutines. It returns messages, and package
 // cluster posts them: it sends them on a separate connection, without a guarantee of delivery. The
 // tests drive a hundred tables through message loss, crashes and partitions in virtual time. Each
-// call of mutation.Is enables a deliberate bug that these tests must detect, and is false in normal
-// builds.
+// call of mutation.Is guards a deliberate bug that these tests must detect; in normal builds it
+// returns false, so the bug is off.
 //
 // The list of members comes from the Raft log. Gossip decides neither membership nor leadership: a
 // lost or late message only makes a status stale, and its age is reported.
@@ -23,6 +23,7 @@
 //
 // hashicorp/memberlist, the usual choice, opens its own UDP and TCP listeners, discovers members by
 // itself, and probes them from goroutines on the real clock. Rookery opens and accepts all
-// connections in one place (package transport), gets its members from Raft, and needs a step
-// function for its tests. That leaves only the exchange of versions, which this package implements.
+// connections in one place (package transport) and gets its members from Raft. Its tests need a
+// protocol that advances only when it is called, with time and randomness supplied by the caller.
+// That leaves only the exchange of versions, which this package implements.
 package gossip

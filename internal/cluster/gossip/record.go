@@ -22,8 +22,8 @@ type Record struct {
 	Databases []Database
 	// CatchingUp describes the replicas on the node that are not members of their groups.
 	CatchingUp []CatchUp `json:",omitempty"`
-	// Omitted is the number of databases that did not fit. Databases with replication problems are
-	// kept first.
+	// Omitted is the number of databases that Encode dropped to stay within PayloadBytesMax.
+	// Databases with replication problems are dropped last.
 	Omitted int `json:",omitempty"`
 }
 
@@ -98,8 +98,9 @@ type Link struct {
 // added.
 const recordFormat = 1
 
-// Limits on the number of problems and on the length of each string in a record. With them, the
-// problems always fit in a payload, even if JSON escaping takes six bytes for each byte.
+// Limits on the number of problems in a record, and on the length of each string in a Problem, of
+// Record.Version and of Link.Error. With these limits the problems always fit in a payload, even if
+// JSON escaping takes six bytes for each byte.
 const (
 	problemsMax    = 10
 	stringBytesMax = 200
@@ -110,8 +111,9 @@ type RecordError struct{ Reason string }
 
 func (e *RecordError) Error() string { return "what a node says of itself: " + e.Reason }
 
-// Encode returns the record as a payload for Table.Round. Databases that do not fit are dropped,
-// and counted in Omitted.
+// Encode returns the record as a payload for Table.Round. It keeps at most problemsMax problems and
+// catchUpsMax entries of CatchingUp, and truncates long strings. Databases that still do not fit in
+// PayloadBytesMax are dropped, and counted in Omitted.
 func (r Record) Encode() ([]byte, error) {
 	r.Format = recordFormat
 	r.Problems = selectProblems(r.Problems)

@@ -38,8 +38,10 @@ type node struct {
 	lastRound    time.Time // when it last started a round
 	sentBytes    int
 	starts       int
-	published    uint64            // number of payloads published
-	latestSeen   map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+	published    uint64 // number of payloads published
+	// latestSeen holds the highest sequence number seen from each node, for checkOrder. It is nil,
+	// which turns that check off, unless a test sets it.
+	latestSeen map[uint64]uint64
 }
 
 type event struct {
@@ -203,8 +205,8 @@ func (s *sim) divergence() string {
 	return ""
 }
 
-// remove removes a node. The other nodes learn of the removal at different times, as they would
-// from the log.
+// remove removes s.nodes[i] from the cluster. The other nodes learn of the removal at different
+// times, as they would from the Raft log.
 func (s *sim) remove(i int) {
 	removed := s.nodes[i]
 	removed.table = nil
@@ -309,8 +311,9 @@ func (s *sim) checkAges() {
 	}
 }
 
-// If the statuses do not fit in the budget, all of them still spread, only more slowly. Each
-// payload has almost the maximum size; 20 bytes are left for its label and sequence number.
+// If the statuses are too large to be sent within one round's budget, all of them still spread,
+// only more slowly, and no node exceeds the budget. Each payload has almost the maximum size; 20
+// bytes are left for its label and sequence number.
 func TestTable_SpreadsPayloadsBeyondBudget(t *testing.T) {
 	t.Parallel()
 	runWithSeeds(t, func(t *testing.T, seed uint64) {

@@ -46,9 +46,10 @@ type group struct {
 	replicaCounts map[string]int // replicas per node, including the ones that this call of Decide has added
 }
 
-// decide tries the rules in order, and returns the change of the first one that applies. For its
-// first Options.Stabilization, a new leader applies only the first two rules, which act on good
-// news. The others act on failures and lag, of which a new leader knows too little.
+// decide tries the rules in order, and returns the change of the first one that applies. Until it
+// has led for Options.Stabilization, a new leader applies only the first two rules, which react to
+// replicas that have caught up or become members. The other rules react to failures and lag, which
+// a new leader has not observed for long enough.
 func (g *group) decide() *state.Change {
 	rules := []func() *state.Change{g.finishReplacement, g.promote}
 	if g.LeaderFor >= g.options.Stabilization {
@@ -117,9 +118,9 @@ func (g *group) rescue() *state.Change {
 	return nil
 }
 
-// demote moves a member to rehab if it has been failing for Options.RehabAfter or lags, provided
-// that another member is healthy. It checks the members from last to first, so if two members each
-// lack the other's changes, the one that is earlier in the list stays.
+// demote moves a member to rehab if it has been failing for Options.RehabAfter or lags (see
+// group.lag), provided that another member is healthy. It checks the members from last to first, so
+// if two members each lack the other's writes, the one that is earlier in the list stays.
 func (g *group) demote() *state.Change {
 	for _, tag := range slices.Backward(g.topology.Members) {
 		if !slices.ContainsFunc(g.topology.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
@@ -226,11 +227,13 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 	}, true
 }
 
-// lag checks whether the member with the given tag has lacked too many changes for too long. If so,
-// it returns the member whose changes are missing and their number; otherwise missing is 0. A link
-// that is down counts only if all links to the member are down, because changes also travel through
-// the other members. For a while after a change of the group, lag finds nothing, because the
-// reports may predate that change.
+// lag checks whether the member with the given tag is too far behind another member in replication
+// (see isBehind). If so, it returns the tag of that other member and the number of its writes that
+// are missing; otherwise missing is 0. A link that is down counts only if all links to the member
+// are down, because writes are also replicated through the other members.
+//
+// After the group's topology has changed, lag finds nothing until both Options.Stabilization and
+// Options.ReportAgeMax have passed, because the reports may predate the new topology.
 func (g *group) lag(tag string) (from string, missing int64) {
 	if !g.isHealthy(tag) || g.Now.Sub(g.GroupChangedAt[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
 		return "", 0
@@ -258,7 +261,9 @@ func (g *group) lag(tag string) (from string, missing int64) {
 	return downFrom, downMissing
 }
 
-// link returns what a healthy replica reports of its link to another one.
+// link returns the replication link from the replica on the node tagged from to the replica on the
+// node tagged to, as the first node reports it. ok is false if that node is not healthy, or reports
+// no such link.
 func (g *group) link(from, to string) (l gossip.Link, ok bool) {
 	replica, _ := g.Nodes[from].replica(g.db.Name)
 	i := slices.IndexFunc(replica.Links, func(l gossip.Link) bool { return l.To == to })
@@ -268,14 +273,15 @@ func (g *group) link(from, to string) (l gossip.Link, ok bool) {
 	return replica.Links[i], true
 }
 
-// isBehind reports whether a link has had too large a backlog for too long.
+// isBehind reports whether the backlog of a link exceeds Options.DistanceMax, and its oldest write
+// has waited for at least Options.Stabilization and reportAgeMin.
 func (g *group) isBehind(l gossip.Link) bool {
 	return l.Items > g.options.DistanceMax && l.Lag >= max(g.options.Stabilization, reportAgeMin)
 }
 
-// hasRelay reports whether the changes of the member source reach the member dest without delay
+// hasRelay reports whether the writes of the member source reach the member dest without delay
 // through a third member. The backlog of a slow direct link then does not mean that dest lacks
-// those changes.
+// those writes.
 func (g *group) hasRelay(source, dest string) bool {
 	return slices.ContainsFunc(g.topology.Members, func(via string) bool {
 		first, ok := g.link(source, via)

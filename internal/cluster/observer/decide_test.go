@@ -23,7 +23,7 @@ var defaults = observer.Options{
 const databaseID = "kR0AAAAAAAAAAAAAAAAAAA"
 
 // testCluster simulates a cluster with one database. The leader is not one of its nodes. Time
-// advances in steps.
+// passes only in calls of advance.
 type testCluster struct {
 	t           *testing.T
 	options     observer.Options
@@ -82,8 +82,8 @@ func (c *testCluster) group() *state.Topology {
 	return &d.Topology
 }
 
-// advance lets d pass, in steps of 250 ms. The leader checks the nodes in each step. To save time,
-// it evaluates the group only in every 16th step, and in each of the last 16.
+// advance lets d pass, in ticks of 250 ms. The leader checks the nodes in each tick. To save time,
+// it evaluates the group only in every 16th tick, and in each of the last 16.
 func (c *testCluster) advance(d time.Duration) {
 	c.t.Helper()
 	const step = 250 * time.Millisecond
@@ -150,9 +150,12 @@ func (c *testCluster) formatGroup() string {
 //   - stop, start: the node stops or resumes responding.
 //   - break, repair: the node's database fails or recovers.
 //   - slow, hang, fast: the node's disk becomes slow, stalls, or recovers.
-//   - filled, current: the replica's data, or its data and indexes, are up to date.
-//   - lags, cut, reaches, relays: the link from the first of two nodes to the second has a backlog,
-//     is down, is healthy, or also relays changes.
+//   - filled, current: the replica's data (filled), or its data and indexes (current), are up to
+//     date.
+//   - lags, cut: the replication link from the first of two nodes to the second has a backlog just
+//     beyond the limits. With cut, the link is also down.
+//   - reaches, relays: that link is healthy. With relays, it also forwards the writes of other
+//     replicas.
 //   - elect: a new leader takes over.
 //   - drain, add, promote: an operator drains the node, adds a replica on it, or promotes that
 //     replica.

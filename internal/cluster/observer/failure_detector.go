@@ -29,7 +29,8 @@ type nodeHistory struct {
 	failed map[string]time.Time
 }
 
-// groupStamp records the index of a group's topology, and when this node first saw that index.
+// groupStamp records the Raft index of the last change to a group's topology
+// (Topology.Stamp.Index), and when this node first saw that index.
 type groupStamp struct {
 	index uint64
 	at    time.Time
@@ -47,8 +48,8 @@ func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureD
 //
 // A node is silent, and is marked away, when awayElectionTimeouts election timeouts have passed
 // both since its last message and since the end of its grace period. It is back when it has
-// responded without such a gap for Options.Stabilization, and for at least that many election
-// timeouts.
+// responded without such a gap for Options.Stabilization or for awayElectionTimeouts election
+// timeouts, whichever is longer.
 func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (commands []state.SetAway) {
 	awayAfter := awayElectionTimeouts * f.options.ElectionTimeout
 	// A long gap between checks means that the leader itself was paused and has sent no heartbeats.
@@ -89,7 +90,7 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 // sees for the first time. The result may be negative.
 func (f *FailureDetector) grace(tag string) time.Duration {
 	switch {
-	case f.nodes != nil: // the node is joining, and has to connect first
+	case f.nodes != nil: // this is not the first check, so the node has just joined, and has to connect first
 		return f.options.ReportAgeMax()
 	case tag == f.formerLeader:
 		// As a follower, this node was already watching the former leader, and knows that it was

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Options holds the timeouts and limits of the observer. A zero value means immediately, or no
-// tolerance. Only ElectionTimeout must be positive.
+// Options holds the timeouts and limits of the observer. A zero duration means that the observer
+// does not wait, and a zero DistanceMax that it tolerates no backlog. Only ElectionTimeout must be
+// positive.
 type Options struct {
 	ElectionTimeout time.Duration
 	SuspectAfter    time.Duration // age at which a node's report is no longer trusted; see ReportAgeMax
@@ -17,11 +18,12 @@ type Options struct {
 	// waits before it demotes, and how long a member may lag.
 	Stabilization time.Duration
 	// RotateAfter, RehabAfter and ReplaceAfter are all measured from the time when a replica
-	// failed. After RotateAfter, a first member moves to the end of the list. After RehabAfter, a
-	// member becomes a rehab. After ReplaceAfter, another node gets a replica in its place.
+	// failed. After RotateAfter, a replica that is first in Topology.Members, and that clients
+	// therefore try first, moves to the end of that list. After RehabAfter, a member becomes a
+	// rehab. After ReplaceAfter, another node gets a replica in its place.
 	RotateAfter, RehabAfter, ReplaceAfter time.Duration
 
-	DistanceMax int64 // number of changes that a member may lag behind
+	DistanceMax int64 // number of replicated writes by which a member may lag behind another
 	HardDelete  bool  // erase the files of replaced replicas
 }
 
@@ -33,18 +35,19 @@ type Sample struct {
 	Silent    bool           // the node has been silent long enough to be marked away
 	AwaySince time.Time      // zero unless it is marked away
 	Report    *gossip.Record // nil if there is no recent report
-	// since when each database has rejected writes, by name; the name "" stands for all databases
-	// of the node
+	// Failed maps the name of each database that rejects writes to the time when that was first
+	// seen. The name "" means all databases of the node.
 	Failed map[string]time.Time
 }
 
 // View holds the leader's knowledge of the cluster at one point in time.
 type View struct {
-	State          *state.State
-	Now            time.Time
-	LeaderFor      time.Duration        // how long this node has been the leader
-	Nodes          map[string]Sample    // by tag
-	GroupChangedAt map[string]time.Time // time of each group's last change, by database ID; missing means long ago
+	State     *state.State
+	Now       time.Time
+	LeaderFor time.Duration     // how long this node has been the leader
+	Nodes     map[string]Sample // by tag
+	// when each group's topology last changed, by database ID; missing means long ago
+	GroupChangedAt map[string]time.Time
 }
 
 // ReplicaStatus returns the status of d's replica on a node, given a recent report of that node. If

@@ -27,7 +27,8 @@ func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 		}
 	}
 	check("[2:5+2@6 3:5+2@6]", msgApp(2, 1, 5, 1), msgApp(3, 1, 5, 1), msgApp(2, 1, 6, 1), msgApp(3, 1, 6, 1))
-	// the follower has rejected an append
+	// not contiguous: the leader has gone back to an earlier index, as it does after a rejected
+	// append
 	check("[2:5+1@5 2:3+1@3]", msgApp(2, 1, 5, 1), msgApp(2, 1, 3, 1))
 	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 2, 6, 1))               // another term
 	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 1, 6, messageBytesMax)) // too large

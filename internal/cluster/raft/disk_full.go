@@ -22,10 +22,11 @@ type diskFullState struct {
 // The only voter of a cluster thus drops the entries that it could not save, and rejects their
 // proposals: they will not reappear when there is space. The entries that it has saved are
 // committed, and are applied at once. With several voters, other nodes may already have the dropped
-// entries, so their outcome is uncertain.
+// entries, so their outcome is uncertain, and all pending proposals fail at once
+// (StateMachine.FailPending).
 //
-// The first failure is retried at once. If the retry fails too, the pending proposals fail, and the
-// next attempt waits for diskFullRetryTicks.
+// The first failure is retried at once. If the retry fails too, the pending proposals fail even on
+// the only voter, and the next attempt waits for diskFullRetryTicks.
 func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	if l.diskFull.err == nil {
 		l.logger.Warn("the cluster log is waiting for free disk space", "err", fullErr)
@@ -61,9 +62,9 @@ func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 }
 
 // applyUntilDiskFull is called by Open if the disk is too full to apply the committed entries as a
-// batch. It applies them one at a time, and stops at the first one that fails on the full disk.
-// Entries that the node had applied before it was last stopped need no space, so it never publishes
-// an older state than it did then. durableIndex is Options.DurableIndex.
+// batch. It applies them one at a time, and stops at the first one that fails on the full disk. An
+// entry that was already applied before the restart needs no space to be applied again, so the node
+// never publishes an older state than before the restart. durableIndex is Options.DurableIndex.
 func (l *Log) applyUntilDiskFull(durableIndex uint64) error {
 	committed := max(durableIndex, l.node.BasicStatus().GetCommit())
 	for l.applied < committed {
@@ -125,9 +126,10 @@ func (l *Log) checkDiskFull() error {
 	return l.diskFull.err
 }
 
-// mayUseReserve reports whether the next save may use the space that is reserved for a full disk.
-// The only voter of a cluster may use it for commands that free space, and for the few bytes of the
-// election that it must win before it can accept them.
+// mayUseReserve reports whether the next save may use the part of the data file that is reserved
+// for deleting data on a full disk (storage.WriteTx.UseDeleteReserve). The only voter of a cluster
+// may use that space for commands that free space, and for the few bytes of the election that the
+// voter must win before it can accept such commands.
 func (l *Log) mayUseReserve() bool {
 	return l.isSoleVoter() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
 }

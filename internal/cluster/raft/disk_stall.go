@@ -55,8 +55,8 @@ func (l *Log) tickDiskStall() {
 		return
 	}
 	l.node.TransferLeader(voters[(stall.firstTarget+stall.attempts)%len(voters)].RaftID)
-	// The library accepts no proposals during a transfer. After a round of failed attempts, pause
-	// to leave time for work.
+	// The library accepts no proposals during a transfer. Once a transfer to each voter has been
+	// tried in vain, pause for longer, so that the leader can process proposals.
 	if stall.attempts++; stall.attempts%len(voters) == 0 {
 		stall.pauseTicks = diskStallTicks
 	} else {
@@ -65,9 +65,9 @@ func (l *Log) tickDiskStall() {
 }
 
 // declinesLeadership reports whether m must be dropped, because it could make this node the leader
-// while its disk is stalled. That applies to an incoming MsgTimeoutNow, which completes a transfer,
-// and to this node's own outgoing MsgPreVote, until the cluster has had no leader for
-// diskStallTicks.
+// while its disk is stalled. An incoming MsgTimeoutNow, which completes a transfer, is dropped
+// throughout the stall. This node's own outgoing MsgPreVote is dropped only until the cluster has
+// had no leader for diskStallTicks.
 func (l *Log) declinesLeadership(m *raftpb.Message) bool {
 	stall := &l.diskStall
 	return stall.stalled && (m.GetType() == raftpb.MsgTimeoutNow ||

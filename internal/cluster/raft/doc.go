@@ -11,8 +11,9 @@
 //
 // The package does not interpret commands, and uses neither the clock nor randomness: it measures
 // time in ticks. (The library draws election timeouts from crypto/rand.) Each call of mutation.Is
-// enables a deliberate bug that the tests must detect, and is false in normal builds.
+// guards a deliberate bug that the tests must detect; in normal builds it returns false, so the bug
+// is off.
 //
-// A Log is owned by one goroutine. The package starts no goroutines and has no locks. The crash
-// points are listed in DESIGN.md of package cluster.
+// A Log is owned by one goroutine. The package starts no goroutines and has no locks. DESIGN.md of
+// package cluster lists the points at which a node may crash, and the effect of a crash at each.
 package raft

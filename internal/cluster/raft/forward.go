@@ -37,8 +37,9 @@ type forwardReceiver struct {
 // of a member, because messages of an earlier session may arrive after messages of a later one.
 type proposer struct{ from, session uint64 }
 
-// forward sends p to the leader, and reports p as accepted in the current term. It reports false,
-// and does neither, if there is no leader or too many proposals are unacknowledged.
+// forward sends p to the leader, calls p.OnAccepted with the current term, and returns true. It
+// returns false, and does neither, if no other node is known to be the leader or too many proposals
+// are unacknowledged.
 func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 	leader, forwarder := status.Lead, &l.forwarder
 	if leader == raft.None || leader == l.id {

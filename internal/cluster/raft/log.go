@@ -35,9 +35,9 @@ type Options struct {
 	// stalled. It must not block. A node with a stalled disk avoids being the leader
 	// (disk_stall.go).
 	DiskStalled func() bool
-	// Ticks drives the logical clock in Run. A follower starts an election after electionTicks
-	// ticks without a message from the leader. A single-node cluster may use a channel that never
-	// ticks.
+	// Ticks drives the logical clock in Run. A follower starts an election after between one and
+	// two times electionTicks ticks without a message from the leader. A single-node cluster may
+	// use a channel that never ticks.
 	Ticks <-chan time.Time
 	// DurableIndex is the last entry whose effect the state machine has stored outside its
 	// snapshots, or 0 if there is none. The entries up to it are known to be committed.
@@ -147,7 +147,8 @@ func Open(o Options) (l *Log, err error) {
 
 // replay applies the entries that are known to be committed. A sole voter does not store its commit
 // index, so it then elects itself, which commits the rest of its log. Whether this node is the sole
-// voter is known only after the first step: the log may change the snapshot's configuration.
+// voter is known only after the first ProcessReady, because the entries that it applies may change
+// the configuration of the snapshot.
 func (l *Log) replay() error {
 	if err := l.ProcessReady(); err != nil || !l.isSoleVoter() {
 		return err
@@ -243,8 +244,9 @@ func (l *Log) Propose(p *Proposal) {
 	}
 }
 
-// propose is Propose for a proposal that is already claimed. The library's own forwarding is
-// disabled, so the library refuses every proposal unless this node is the leader.
+// propose is Propose without the call of p.Claim, which has already succeeded or is nil. The
+// library's own forwarding is disabled, so the library refuses every proposal unless this node is
+// the leader.
 func (l *Log) propose(p *Proposal) {
 	if cause := l.checkDiskFull(); cause != nil {
 		p.OnAccepted(0, cause)
@@ -278,7 +280,7 @@ func (l *Log) ProcessReady() (err error) {
 			return l.err
 		}
 		if l.lastStatus.Role == Leader && !l.IsLeader() {
-			l.reportStatus() // report before saving the new term, because the disk may stall
+			l.reportStatus() // report the loss of leadership before saving the new term, because the disk may stall
 		}
 		if err := l.handleAllReady(); err != nil {
 			return err
@@ -312,11 +314,12 @@ func (l *Log) handleAllReady() error {
 	return nil
 }
 
-// Run drives the log with ticks, messages and proposals. It also runs each function from calls,
-// which may use the Log. It returns nil when ctx ends, and an error if the log cannot continue.
+// Run drives the log with ticks, messages and proposals. It also runs each function that it
+// receives on the calls channel; these functions may use the Log. It returns nil when ctx ends, and
+// an error if the log cannot continue.
 //
-// A function from calls that cancels ctx may have replaced the contents of the store, so Run does
-// no more work after it.
+// If such a function cancels ctx, it may have replaced the contents of the store, so Run does no
+// more work after that function returns.
 func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan func()) error {
 	defer l.failBlocked()
 	for ctx.Err() == nil {

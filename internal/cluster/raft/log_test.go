@@ -137,7 +137,8 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 }
 
 // A member whose log lacks entries that it had acknowledged must stop, but must not crash the
-// process.
+// process. The test restarts a follower from a copy of its disk that predates one such entry. The
+// follower notices the loss when it receives the leader's next messages.
 func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.runWithoutFaults(60)

@@ -42,16 +42,17 @@ type Entry struct {
 // Proposal is a request to append an entry to the log.
 type Proposal struct {
 	Data []byte
-	// FreesSpace reports that the entry leads to free disk space. It may then use the space that is
-	// reserved for a full disk.
+	// FreesSpace reports that applying the entry will free disk space. On a full disk, the entry
+	// may then be saved in the space that the storage engine reserves for deletions (see
+	// Log.mayUseReserve).
 	FreesSpace bool
 	// Claim, if not nil, is called on the goroutine that owns the Log, before the log accepts the
 	// entry. If it returns false, the proposal is dropped and OnAccepted is not called. A proposer
 	// uses it to withdraw a proposal that is still queued.
 	Claim func() bool
-	// OnAccepted is called once, on the same goroutine. If err is nil, the entry was accepted in
-	// term, and is durable here or on its way to other nodes. Otherwise err says why the entry will
-	// never be committed. An accepted entry is lost if an entry of a later term is committed before
-	// it.
+	// OnAccepted is called once, on the goroutine that owns the Log. If err is nil, the entry was
+	// accepted in the given term, and is durable here or on its way to other nodes. Otherwise err
+	// says why the entry will never be committed. An accepted entry is lost if an entry of a later
+	// term is committed before it.
 	OnAccepted func(term uint64, err error)
 }

@@ -42,7 +42,8 @@ func (l *Log) handleReady(ready *raft.Ready) error {
 
 // send sends a subset of messages. If beforeSave is true, it sends the messages that may go out
 // before this node has saved the Ready, which are a leader's appends and heartbeats. Otherwise it
-// sends the rest. All messages are urgent, except appends and their responses.
+// sends the rest. It marks all messages except appends and their responses as urgent, so that they
+// do not wait behind entries (see Transport.Send).
 func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 	for _, m := range messages {
 		kind := m.GetType()

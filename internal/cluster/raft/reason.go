@@ -22,14 +22,15 @@ const (
 	DiskHangs    Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
 	DiskFull     Reason = "DiskFull"     // the leader had no disk space for its log
 	// Stalled means that this node was the leader, and its Raft loop was blocked for longer than
-	// the other nodes wait. A blocked Log cannot report that, so package cluster does.
+	// the other nodes wait for a heartbeat. A blocked Log cannot report that, so package cluster
+	// does.
 	Stalled    Reason = "Stalled"
 	NoMajority Reason = "NoMajority" // this node was the leader, and lost contact with the majority
 	NewerTerm  Reason = "NewerTerm"  // this node was the leader, and the others have moved to a newer term
 )
 
-// announcedReasons lists the reasons that a leader announces to its followers. A message contains
-// an index into this list.
+// announcedReasons lists the reasons that a leader announces to its followers. A stepDownNotice
+// encodes its reason as the position in this list.
 var announcedReasons = [...]Reason{HandOver, DiskHangs, DiskFull}
 
 // expectedReason is a recent event that would explain the next leader change. It is only for
@@ -79,7 +80,7 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 // detectTransfer records HandOver as the expected reason if m is part of a leadership transfer that
 // was not announced.
 func (l *Log) detectTransfer(m *raftpb.Message) {
-	// only the vote request of a transfer has a context
+	// The library fills the Context field of a vote request only for a transfer.
 	isTransferVote := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
 	if l.expectedReason.reason == "" && (isTransferVote || m.GetType() == raftpb.MsgTimeoutNow) {
 		l.expectReason(HandOver)

@@ -49,7 +49,7 @@ func changeConf(t *testing.T, log *raft.Log, kind raft.ChangeType, id uint64) {
 // The function that cancels Run may have replaced the store's contents, so Run must not write after
 // it.
 func TestRun_DoesNoWorkAfterCancel(t *testing.T) {
-	for range 40 { // select picks among the ready channels at random
+	for range 40 { // repeat, because the select statement in Run picks the proposal or the call at random
 		log := openSingleNode(t, &listMachine{}, nil)
 		ctx, cancel := context.WithCancel(t.Context())
 		proposals, calls := make(chan *raft.Proposal, 1), make(chan func(), 1)
@@ -66,7 +66,8 @@ func TestRun_DoesNoWorkAfterCancel(t *testing.T) {
 	}
 }
 
-// A proposal that is held back fails when Run returns.
+// A proposal that is held back fails when Run returns. Here the first proposal cannot be committed,
+// and the second is held back because the two together exceed UncommittedBytesMax.
 func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
 	log := openSingleNode(t, &listMachine{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
 	changeConf(t, log, raft.AddVoter, 2) // a voter that never responds

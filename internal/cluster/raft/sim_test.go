@@ -63,7 +63,8 @@ func (m *listMachine) Snapshot() []byte {
 
 func (m *listMachine) Cleanup() (bool, error) { return false, nil }
 
-// member is a node of a simulated cluster.
+// member is a node of the simulation. It need not be in the Raft configuration: it may be a spare
+// that has not been added yet (see newSim), or may have been removed.
 type member struct {
 	id          uint64
 	disk        *memfs.FS
@@ -231,7 +232,8 @@ func (s *sim) start(m *member) {
 // events lists what can happen to a member, with the relative frequency. Each function returns the
 // member that has work to process, or nil. In order, the events are:
 //   - a tick, the delivery of a message, and a proposal;
-//   - a partition of the member or its end, a crash, a membership change, and a read;
+//   - the member being partitioned from all others or reconnected, a crash, a membership change,
+//     and a read;
 //   - the disk becoming full, and getting space again;
 //   - the cut of one link, the repair of all links, and the delivery of a delayed message.
 var events = []struct {
@@ -420,7 +422,8 @@ func (s *sim) propose(m *member) {
 }
 
 // processReady lets m process its pending work, records which of its proposals are now
-// acknowledged, and checks that its values are a prefix of the longest list.
+// acknowledged, and checks that its values are a prefix of the values of the member that has the
+// most.
 func (s *sim) processReady(m *member) {
 	s.t.Helper()
 	before := len(m.machine.Values)
@@ -494,12 +497,13 @@ func (s *sim) leader() (*member, []*member) {
 	return s.members[i], slices.Delete(slices.Clone(s.members), i, i+1)
 }
 
-// coverage counts the events that must have happened in at least one run. The spares are the nodes
-// that were not initial members (see newSim).
+// coverage counts outcomes that must occur in at least one run, or else the simulation has tested
+// too little. The spares are the nodes that were not initial members (see newSim).
 type coverage struct{ acked, snapshots, reads, sparesVoting, sparesRemoved, diskFullRejections int }
 
-// runSimulation runs one simulation, adds its events to seen, and returns the hash of its trace.
-// Depending on the seed, the cluster has three members and two spares, five members, or one.
+// runSimulation runs one simulation, adds its outcomes to the counts in seen, and returns the hash
+// of its trace. Depending on the seed, the cluster has three members and two spares, five members,
+// or one.
 func runSimulation(t *testing.T, seed uint64, steps int, seen *coverage) string {
 	t.Helper()
 	size, spares := 3, 2

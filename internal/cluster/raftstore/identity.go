@@ -19,8 +19,8 @@ type Identity struct {
 	// cluster until it receives a snapshot. It is empty for a node that bootstrapped its own
 	// cluster.
 	ClusterID string `json:",omitempty"`
-	// Recoveries has an ID for each time that cluster was recovered after losing its majority. Like
-	// ClusterID, it is used until the node receives its first snapshot.
+	// Recoveries has one ID for each recovery of the joined cluster from the loss of its majority.
+	// Like ClusterID, it is used until the node receives its first snapshot.
 	Recoveries []string `json:",omitempty"`
 	// Starts counts the node's incarnations. An incarnation is a start of the node with networking
 	// enabled. Runs has a random number for each of the latest incarnations, oldest first. Peers

@@ -12,8 +12,9 @@ import (
 type Refusals struct {
 	RaftID     uint64 // this node's Raft ID
 	Recoveries int    // how many times the cluster had been recovered after losing its majority
-	// NewestVersion is the highest cluster version that this node's build knew. Once the build
-	// knows another one, refusals with the cause RefusedOutdated no longer apply.
+	// NewestVersion is the highest cluster version (see version.go in package state) that this
+	// node's build supported when it was refused. Once the node runs a build whose highest version
+	// differs, refusals with the cause RefusedOutdated no longer apply.
 	NewestVersion int
 	Peers         []Refusal
 }
@@ -35,7 +36,7 @@ const (
 	RefusedCopy     RefusalCause = "Copied"   // the data directory is a copy
 	RefusedRemoved  RefusalCause = "Removed"  // the node was removed from the cluster
 	RefusedBehind   RefusalCause = "Behind"   // the cluster was recovered without the node
-	RefusedOutdated RefusalCause = "Outdated" // the build does not know the cluster version
+	RefusedOutdated RefusalCause = "Outdated" // the node's build does not support the cluster's current version
 	RefusedOther    RefusalCause = "Other"    // anything else, such as an expired certificate
 )
 

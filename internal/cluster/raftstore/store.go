@@ -108,8 +108,9 @@ func (s *Store) IsEmpty() bool {
 	return s.hardState == nil && s.lastIndex == 0 && s.metadata.GetIndex() == 0 && len(s.metadata.GetConfState().GetVoters()) == 0
 }
 
-// HasLog reports whether the store has any entries or a snapshot. A node that has joined a cluster
-// can vote, and store its vote, before it has received either.
+// HasLog reports whether the store has any entries or a snapshot. It is not the opposite of
+// IsEmpty: a node that has joined a cluster can vote, and so store a hard state, before it has
+// received entries or a snapshot.
 func (s *Store) HasLog() bool { return s.lastIndex > 0 || s.metadata.GetIndex() > 0 }
 
 // InitialState returns the hard state, and the configuration of the latest snapshot. Later

@@ -105,6 +105,8 @@ func (m *modelTest) bounds() (first, last uint64) {
 	return first, last
 }
 
+// Random sequences of operations have the same effect on a Store and on the model. rapid runs the
+// action with the empty name, which compares the two, after each of the other actions.
 func TestStore_MatchesMemoryStorage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &modelTest{fs: memfs.New(memfs.WithoutCrashes()), model: raft.NewMemoryStorage(), term: 1}
@@ -340,8 +342,11 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 }
 
 // Each case damages a store with the entries 5 to 7, and expects Open or Entries to report that.
-// put takes a tree, a whole key and a value. keyPrefix followed by one byte is the key of the entry
-// with that index. In the last case, the entry has the unknown type 9.
+// put takes a tree, a whole key and a value. In the cases, keyPrefix followed by one byte is the
+// key of the entry with that index.
+//
+// The case "identity" stores an identity without a Raft ID, and the case "key" a log key that is
+// not 8 bytes long. In the last case, the entry has the unknown type 9.
 func TestOpen_DetectsCorruption(t *testing.T) {
 	put := func(tree, keyPrefix, value string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
@@ -419,6 +424,9 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 	}
 }
 
+// The tail ends at whichever limit is reached first. wantIndex takes the limit on entries, the
+// limit on bytes, and the expected index. The log is empty for the first check, and then has 10
+// entries of 10 bytes each.
 func TestStore_IndexBeforeTail(t *testing.T) {
 	s, _ := openStore(t, memfs.New(memfs.WithoutCrashes()))
 	wantIndex := func(entries int, bytes, want uint64) {

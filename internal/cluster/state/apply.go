@@ -11,9 +11,10 @@ import (
 type Entry struct {
 	Index, Term uint64
 	Command     Command // nil in a new leader's first entry
-	// RequestID identifies one logical request of a client. A second command with the same ID has
-	// no effect, and returns the result of the first. It is empty if the request will not be
-	// retried.
+	// RequestID identifies one logical request of a client. If a command with this ID has
+	// succeeded, and is among the last requestsMax that are remembered, a second command with the
+	// same ID has no effect, and returns the result of the first. RequestID is empty if the request
+	// will not be retried.
 	RequestID string
 	At        time.Time // when it was proposed, by the proposer's clock
 	// SealedFor is the ID of the encrypted database with whose key the command's names and values
@@ -26,7 +27,8 @@ type Result struct {
 	// Index is the index of the command's log entry. For a retried request, it is the index of the
 	// first attempt.
 	Index uint64
-	// Outcomes has one element for each database that the command named, in the same order.
+	// Outcomes has one element for each database, or other item such as a node, that the command
+	// named, in the same order.
 	Outcomes []Outcome `json:",omitempty"`
 	// Err is the reason why the command was rejected, or nil if it took effect.
 	Err error `json:"-"`
@@ -80,8 +82,9 @@ func Apply(s *State, e Entry) (*State, Result) {
 	return next, result
 }
 
-// WithIndex returns a copy of s whose applied index is index. For OnlyProgressSince, the entry at
-// that index counts as more than a save of progress.
+// WithIndex returns a copy of s whose applied index is index. It assumes that the entry at that
+// index may have changed anything, so in the copy, OnlyProgressSince reports false for every
+// earlier index.
 func (s *State) WithIndex(index uint64) *State {
 	next := *s
 	next.Index, next.progressSaves = index, 0
@@ -385,8 +388,8 @@ func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
 	}
 	next := d.modifiedBy(e)
 	next.Deletion = SoftDelete
-	// The files of a partial restore are always erased, or a later database with this name would
-	// adopt them as its data.
+	// The files of an unfinished restore are always erased, or a later database with this name
+	// would adopt them as its data.
 	if cmd.HardDelete || d.IsRestoring() {
 		next.Deletion = HardDelete
 	}

@@ -282,8 +282,8 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	confirm := func(id, tag string) {
 		fx.mustApply(state.ConfirmDeletion{Name: "a", DatabaseID: id, Tag: tag})
 	}
-	confirm(id2, "A") // another database
-	confirm(id1, "B") // another node
+	confirm(id2, "A") // no effect: the ID of another database
+	confirm(id1, "B") // no effect: a node without a replica
 	if got := fx.databaseNames(); got != "a* b c" {
 		t.Errorf("databases = %q after confirmations that do not match, want a* b c", got)
 	}
@@ -361,6 +361,8 @@ func TestApply_PutSettingsReplaces(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, put("a", `[]`), fault.Invalid)
 }
 
+// The empty database name selects the server-wide configuration. The Etag of a configuration is the
+// log index of the put, whatever Etag the client sent: 3 for the first put and 4 for the second.
 func TestApply_PutClientConfiguration(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", "")
@@ -535,9 +537,10 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	}
 }
 
-// A remembered request returns the index at which it was first applied, which is 2 for request 0. A
-// forgotten request is applied again, at a new index. Every call of apply advances the index, so in
-// the last check request n was first applied two entries before the latest.
+// A remembered request returns the log index at which it was first applied, which is 2 for request 0.
+// A forgotten request is applied again, at a new index. Every call of apply advances the index, so
+// in the last check, the request with the number requestsMax was first applied two entries before
+// the latest.
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const requestsMax = 1024
@@ -562,6 +565,9 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 	}
 }
 
+// The record that clients read has every known property, with a default if none was put or if null
+// was put. Opaque properties come back exactly as they were put, without HTML escaping, rounding of
+// numbers or reordering.
 func TestDatabase_RecordHasAllProperties(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	given := `{"Sorters":{"S":{"Name":"S","Code":"a < b && \"c\""}},"UnusedDatabaseIds":["x"],"Big":12345678901234567890.5,"ä":{"z":1,"a":2},"RavenEtls":null}`

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// BackupKind is the kind of backup tasks.
+	// BackupKind is the TaskName.Kind of backup tasks.
 	BackupKind = "Backup"
 	// ServerWidePrefix is prepended to the name of a server-wide backup in each database that it
 	// applies to. Clients depend on it.

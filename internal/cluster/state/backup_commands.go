@@ -224,8 +224,9 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 	return next, doneOutcomes(b.Name), nil
 }
 
-// checkServerWide validates the assignment and the exclusions of a server-wide task. An unchanged
-// preferred node is accepted even if it has left the cluster.
+// checkServerWide validates the assignment and the excluded databases of a server-wide task.
+// previous is the task's assignment before the change. If the preferred node (Assignment.Mentor) is
+// the same in both, it is accepted even if it has left the cluster.
 func (s *State) checkServerWide(assignment, previous Assignment, excluded []string) error {
 	switch _, isNode := s.Node(assignment.Mentor); {
 	case assignment.Mentor != "" && !isNode && previous.Mentor != assignment.Mentor:

@@ -16,7 +16,8 @@ const (
 	Sorters   CodeKind = "Sorters"   // order query results
 )
 
-// Code is an analyzer or a sorter, as a record stores it under its name.
+// Code is the definition of an analyzer or a sorter, in the form in which a database record stores
+// it under its name.
 type Code struct {
 	Name string
 	Code string

@@ -19,7 +19,7 @@ const (
 	recoveredFormatVersion = 3 // recovered from the loss of a majority
 	// securedFormatVersion is for a cluster that has security records (see State.Secured).
 	securedFormatVersion       = 4
-	raisedFormatVersion        = 5 // with a raised cluster version
+	raisedFormatVersion        = 5 // with a cluster version that was raised from its initial value
 	subscriptionsFormatVersion = 6 // with cluster version 3
 	backupsFormatVersion       = 7 // with cluster version 4
 	newestFormatVersion        = 8 // with cluster version 5 or later

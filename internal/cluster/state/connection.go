@@ -73,9 +73,10 @@ type PutConnectionString struct {
 	String ConnectionString
 }
 
-// DeleteConnectionString removes a connection string that no task uses, or an opaque one that the
-// record stores under that name. Errors: *DatabaseMissingError, *ConnectionMissingError,
-// *ConnectionConflictError.
+// DeleteConnectionString removes a connection string that no task uses. It also removes a
+// connection string with that name that a client has put directly into the database record, where
+// it is only stored (see withoutOpaqueConnection). Errors: *DatabaseMissingError,
+// *ConnectionMissingError, *ConnectionConflictError.
 type DeleteConnectionString struct {
 	Name, DatabaseID string
 	String           ConnectionName
@@ -93,7 +94,8 @@ func (PutConnectionString) ClusterVersion() int { return OngoingVersion }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteConnectionString) ClusterVersion() int { return OngoingVersion }
 
-// Check returns an *InvalidCommandError if c is invalid in every State.
+// Check makes the checks of c that do not depend on the State, and returns an *InvalidCommandError
+// if one fails.
 func (c *ConnectionString) Check() error {
 	if !slices.Contains(ConnectionTypes, c.Type) {
 		return &InvalidCommandError{Field: "Type", Reason: "must be one of " + strings.Join(ConnectionTypes, ", ")}
@@ -225,8 +227,9 @@ type ConnectionMissingError struct {
 	IsKept         bool     // the record has an opaque connection string with that name, which tasks cannot use
 }
 
-// Kind is fault.Invalid rather than fault.NotFound, because official clients treat "not found" as
-// an empty result: a task with an unknown connection string would appear to have been stored.
+// Kind is fault.Invalid rather than fault.NotFound, because the official RavenDB clients treat "not
+// found" as an empty result: a task with an unknown connection string would appear to have been
+// stored.
 func (e *ConnectionMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ConnectionMissingError) Error() string {

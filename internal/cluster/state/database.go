@@ -5,7 +5,7 @@ import "time"
 // Database is the replicated state of one database, including its record. It is immutable.
 type Database struct {
 	Name     string
-	ID       string // 22 characters of base64; appears in change vectors
+	ID       string // 22 characters of base64; the replicas' IDs in change vectors derive from it (see ReplicaID)
 	Etag     uint64 // the log index of the record's last change
 	Disabled bool
 	LockMode LockMode
@@ -24,7 +24,7 @@ type Database struct {
 	SubscriptionsEtag uint64         // the log index of the last change to Subscriptions
 
 	Backups []Backup // its own schedules and the server-wide ones that apply to it, sorted by ID
-	Restore *Restore // nil unless the database was restored from a backup
+	Restore *Restore // nil unless the database is being, or was, restored from a backup
 
 	// its own tasks and the server-wide ones that apply to it, sorted by OngoingTask.Key
 	Ongoing           []OngoingTask

@@ -106,8 +106,8 @@ func (d *Database) ForNode(tag string) (view *Database, ok bool) {
 
 func (t *Topology) isEmpty() bool { return len(t.Nodes())+len(t.Leaving) == 0 }
 
-// withoutNode returns a copy of d with all references to the node with the given tag removed. If
-// that node was the only member, another replica is promoted.
+// withoutNode returns a copy of d in which the node with the given tag has no replica, not even a
+// leaving one. If that node was the only member, another replica is promoted.
 func (d *Database) withoutNode(e Entry, tag string) *Database {
 	next := d.withNewStamp(e)
 	t := &next.Topology

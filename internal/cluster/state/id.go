@@ -29,9 +29,9 @@ func (d *Database) ReplicaID(n Node) string {
 		return d.ID
 	}
 	seed := binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID)
-	// Include the index at which the replica was added. The node may have had an earlier replica,
-	// whose etags the other replicas remember. Under the same ID, they would skip the new replica's
-	// writes.
+	// Include the log index at which the replica was added. The node may have had an earlier
+	// replica, and the other replicas remember up to which document etag they have its writes. If
+	// the new replica had the same ID, they would skip its writes up to that etag.
 	if added > 0 {
 		seed = binary.BigEndian.AppendUint64(seed, added)
 	}

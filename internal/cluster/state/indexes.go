@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// PutIndexes puts and removes individual indexes in a database's record. It leaves the other
-// indexes alone, so two nodes can add indexes concurrently. If nothing changes, the record's etag
-// stays the same. Errors: *DatabaseMissingError, *InvalidCommandError.
+// PutIndexes puts and removes the definitions of individual query indexes in a database's record.
+// It leaves the other indexes alone, so two nodes can add indexes concurrently. If nothing changes,
+// the record's etag stays the same. Errors: *DatabaseMissingError, *InvalidCommandError.
 type PutIndexes struct {
 	Name      string          // database name
 	Static    json.RawMessage `json:",omitempty"` // a JSON object that maps names to opaque index definitions
@@ -20,7 +20,7 @@ type PutIndexes struct {
 // Type returns the command's name in the log.
 func (PutIndexes) Type() string { return "PutIndexes" }
 
-// The record properties that hold indexes.
+// The names of the record properties that hold index definitions.
 const (
 	staticIndexes    = "Indexes"
 	automaticIndexes = "AutoIndexes"

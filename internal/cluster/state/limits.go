@@ -11,8 +11,8 @@ const (
 	requestsMax = 1024
 	// namesMax limits the databases that one command may name.
 	namesMax = 10_000
-	// tagBytesMax limits the length of a node tag. The change vectors of official clients hold at
-	// most four letters.
+	// tagBytesMax limits the length of a node tag. The official RavenDB clients support at most
+	// four letters for a tag in a change vector.
 	tagBytesMax = 4
 	// urlBytesMax limits the length of a node's URL, and of its address.
 	urlBytesMax = 2048
@@ -39,8 +39,9 @@ const (
 	// subscriptionNameBytesMax limits the name of a subscription. The name and the kind of its task
 	// together stay below taskNameBytesMax.
 	subscriptionNameBytesMax = 256
-	// subscriptionQueryBytesMax and allQueriesBytesMax limit one query and all queries of a
-	// database, because queries are in every node's memory and in every snapshot.
+	// subscriptionQueryBytesMax limits the query of one subscription, and allQueriesBytesMax the
+	// queries of all subscriptions of a database together, because these queries are in every
+	// node's memory and in every snapshot.
 	subscriptionQueryBytesMax = 64 << 10
 	allQueriesBytesMax        = 16 << 20
 	// orderByBytesMax limits the length of SubscriptionOptions.OrderBy.
@@ -68,7 +69,7 @@ const (
 	// string.
 	definedNameBytesMax = 256
 	// backupBytesMax limits a definition together with its secrets, and leaves room for a private
-	// key. A snapshot contains a server-wide definition once per database.
+	// key. It is low because a snapshot contains a server-wide definition once per database.
 	backupBytesMax = 64 << 10
 )
 

@@ -14,8 +14,8 @@ type SetNodeURL struct {
 }
 
 // AddNode adds a node to the cluster; its fields are described at Node. The node receives the log,
-// and becomes a voter once it has caught up, unless it is a watcher. The outcome has the node's
-// tag.
+// and becomes a voter once it has caught up. If Watcher is set, it receives the log but is not
+// promoted to voter. The outcome has the node's tag.
 //
 // If a node with the same Instance or Raft ID exists, the command changes nothing and fails with a
 // *NodeExistsError whose Same is set. Errors: *NodeExistsError, *InvalidCommandError.
@@ -38,8 +38,8 @@ type ChangeRole struct {
 }
 
 // RemoveNode removes a node from the cluster and from all database groups. A database whose only
-// replica was on that node is removed too, and gets an outcome. Errors: *NodeMissingError, and
-// *InvalidCommandError for the last voter.
+// replica was on that node is removed too; the outcomes name such databases. Errors:
+// *NodeMissingError, and *InvalidCommandError for the last voter.
 type RemoveNode struct{ Tag string }
 
 // Type returns the command's name in the log.
@@ -152,7 +152,7 @@ func (s *State) countVotersExcept(tag string) (n int) {
 	return n
 }
 
-// Voters returns the number of voters.
+// VoterCount returns the number of voters, which are the nodes with the role Member.
 func (s *State) Voters() int { return s.countVotersExcept("") }
 
 func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {

@@ -35,9 +35,10 @@ func TestRemoveNode_CompletesItsDeletions(t *testing.T) {
 	}
 }
 
-// Node A survives. The database Here has a replica on A. There and Gone were only on lost nodes,
-// and Gone was being deleted anyway, so its outcome has no reason. A recovered state is stored in
-// format version 3, and the tags of the lost nodes B and C are not reused.
+// Node A survives. The database "Here" has a replica on A. The databases "There" and "Gone" were
+// only on lost nodes, and "Gone" was being deleted anyway, so its outcome has no reason. A
+// recovered state is stored in format version 3, and the tags of the lost nodes B and C are not
+// reused.
 func TestRecover_LeavesOneNode(t *testing.T) {
 	fx := newFixtureWithVoters(t, 3)
 	fx.create("Here", `{"Topology":{"Members":["B","A","C"]}}`)

@@ -13,7 +13,8 @@ type Action string
 // Decision: a node was marked away or is back, or an operator has suspended or resumed the
 // observer.
 const (
-	ActionRotate  Action = "Rotate"  // the preferred member moves to the end of the list
+	// the first member, which clients try first, moves to the end of Topology.Members
+	ActionRotate  Action = "Rotate"
 	ActionRehab   Action = "Rehab"   // a member becomes a rehab
 	ActionReplace Action = "Replace" // a node gets a replica that is to replace another one
 	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
@@ -154,9 +155,11 @@ func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*St
 	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
-// useDynamicDistribution reports whether a new database has dynamic distribution. The record
-// decides if it sets the property. Otherwise it is on for an unencrypted database with several
-// replicas whose nodes the cluster has chosen.
+// useDynamicDistribution reports whether a new database has dynamic distribution
+// (Topology.Dynamic), in which the observer replaces lost replicas. It is always off below
+// ObserverVersion. If the topology in the record r has the property DynamicNodesDistribution, that
+// value applies. Otherwise it is on for an unencrypted database with several replicas whose nodes
+// the cluster has chosen.
 func (s *State) useDynamicDistribution(r record, encrypted bool, replicas int) (bool, error) {
 	switch requested := string(r.dynamic); {
 	case s.ClusterVersion() < ObserverVersion:

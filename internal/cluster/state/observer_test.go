@@ -43,6 +43,9 @@ func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 	check(1, 2, false, `"DynamicNodesDistribution":true`, "off")
 }
 
+// C is the only node without a replica, so the command picks it. The test adds and deletes a
+// replica on C twice, with a different mentor each time. The second replica must not get the ID of
+// the first (see Database.ReplicaID).
 func TestAddMentoredReplica_SetsMentorAndNewReplicaID(t *testing.T) {
 	fx := newFixtureWithVoters(t, 3)
 	fx.mustApply(state.RaiseVersion{To: state.ObserverVersion})

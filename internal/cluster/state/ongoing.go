@@ -118,7 +118,8 @@ func findFirst[T any](list []T, match func(T) bool) (found T, ok bool) {
 	return found, false
 }
 
-// Check returns an *InvalidCommandError if t is invalid in every State.
+// Check makes the checks of t that do not depend on the State, and returns an *InvalidCommandError
+// if one fails.
 func (t *OngoingTask) Check() error {
 	switch kind, ok := FindOngoingKind(t.Kind); {
 	case !ok || kind.Name != t.Kind:

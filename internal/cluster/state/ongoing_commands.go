@@ -46,9 +46,10 @@ func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
 // StartsReplication reports whether cmd sets up replication with another cluster. Such replication
-// works from OngoingVersion on, but callers should prefer DurabilityVersion. Only from that version
-// on do documents store their origin (ADR 0105). Without it, a write that the server makes by
-// itself, such as a refresh of an old version, can win a conflict against a user's newer write.
+// requires only the cluster version OngoingVersion, but the caller should first raise the cluster
+// to DurabilityVersion if it can. Only from that cluster version on do documents store their origin
+// (ADR 0105). Without the origin, a write that the server makes by itself, such as the refresh of
+// an outdated document, can win a conflict against a user's newer write.
 func StartsReplication(cmd Command) bool {
 	switch cmd := cmd.(type) {
 	case PutOngoingTask:

@@ -104,6 +104,8 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	fx.wantOngoing("a", "")
 }
 
+// Putting a replication task or its connection string again, unchanged, keeps OngoingEtag. A new
+// definition of the connection string raises it.
 func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	connection := state.ConnectionName{Type: "Raven", Name: "b"}
@@ -121,7 +123,9 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	stale := putConnectionCmd(connection, `{"x":2}`)
 	stale.String.Etag = fx.database("a").ConnectionStrings[0].Etag
 	wantEtag(fx.mustApply(putConnectionCmd(connection, `{"x":1}`)).Index)
-	// The stale put is rejected, because the secrets that it would inherit may be for another host.
+	// A put with an Etag has copied secrets from the connection string with that Etag. It is
+	// rejected if the connection string has changed since, because those secrets may be for another
+	// host.
 	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
 

@@ -172,8 +172,9 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 }
 
 // AppendRecord appends d's record in the form that clients read: one JSON object with every
-// property that they expect, followed by the unknown properties that were put. If indexes is not
-// nil, it replaces the value of the property Indexes.
+// property that they expect, followed by the unknown properties that were put. If indexesJSON is
+// not nil, it is written in place of the stored index definitions, as the value of the property
+// Indexes.
 func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 	dst = appendProperty(append(dst, '{'), property{"DatabaseName", quoteJSON(d.Name)})
 	dst = append(append(dst, `,"Etag":`...), strconv.FormatUint(d.Etag, 10)...)
@@ -194,7 +195,7 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 
 // appendOpaque appends the opaque properties of the record, each preceded by a comma: first all of
 // opaqueDefaults, with the stored values where there are any, and then the remaining stored
-// properties. For indexes, see AppendRecord.
+// properties. AppendRecord describes indexesJSON.
 func (d *Database) appendOpaque(dst, indexes []byte) []byte {
 	// The restore properties come last, so they override opaque properties with the same name.
 	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreProperties())

@@ -11,11 +11,13 @@ import "slices"
 // 16,000 recoveries.
 const epochEntries = 1 << 32
 
-// IndexAfterRecovery returns the index at which a recovered log continues if it ended at last.
+// IndexAfterRecovery returns the index at which a recovered log continues, given that it ended at
+// lastIndex.
 //
-// The lost nodes may have committed entries after last. Their indexes survive in change vectors,
-// in the terms that ETL destinations store, in backups and in clients, and all of these rely on
-// indexes never being reused. So the log skips at least 2^31 entries, to the start of an epoch.
+// The lost nodes may have committed entries after lastIndex. The indexes of those entries survive
+// in change vectors, in ETL destinations (as a Task.Term), in backups and in clients, and all of
+// these rely on indexes never being reused. So the log skips at least 2^31 entries, to the start of
+// an epoch.
 func IndexAfterRecovery(last uint64) uint64 {
 	return EpochStart(last+epochEntries/2) + epochEntries
 }
@@ -58,10 +60,13 @@ type RecoveryOrder uint8
 
 // The results of CompareRecoveries.
 const (
-	RecoveriesEqual    RecoveryOrder = iota // the two nodes have the same history, and so still belong to the same cluster
-	RecoveriesBehind                        // the first node was left out of a recovery that the second took part in
-	RecoveriesAhead                         // the second node was left out of a recovery that the first took part in
-	RecoveriesDiverged                      // each was recovered without the other
+	// the two nodes have the same history, and so still belong to the same cluster
+	RecoveriesEqual RecoveryOrder = iota
+	// the first node was left out of a recovery that the second took part in
+	RecoveriesBehind
+	// the second node was left out of a recovery that the first took part in
+	RecoveriesAhead
+	RecoveriesDiverged // each was recovered without the other
 )
 
 // CompareRecoveries compares the recovery histories a and b of two nodes (see State.Recoveries).

@@ -11,7 +11,7 @@ import (
 // since the decision, or a precondition does not hold (see allowsChange). Errors:
 // *InvalidCommandError for more than ChangesMax changes.
 type Regroup struct {
-	Term    uint64 // term of the leader that decided the changes
+	Term    uint64 // Raft term of the leader that decided the changes
 	Changes []Change
 }
 
@@ -94,9 +94,9 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 //     order.
 //   - ActionRehab needs c.Node to be a member, but not the only one.
 //   - ActionPromote needs c.Node to be a promotable or rehab.
-//   - ActionReplace needs dynamic distribution. c.Node must be in service, and must neither have a
-//     replica nor be deleting one. c.Other must be a promotable or rehab that has no Counterpart
-//     yet.
+//   - ActionReplace needs dynamic distribution (Topology.Dynamic). c.Node must be neither away nor
+//     draining, and must neither have a replica nor be deleting one. c.Other must be a promotable
+//     or rehab that has no Counterpart yet.
 //   - ActionRemove needs c.Node to have a Counterpart, and not to be the only member.
 func (s *State) allowsChange(d *Database, c Change) bool {
 	t := &d.Topology

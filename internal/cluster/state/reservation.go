@@ -103,10 +103,10 @@ func (s *State) withoutReservation(tag string) *State {
 	return &next
 }
 
-// withReservationApplied gives a node that has just joined the role and the replicas that were
-// reserved under its tag, and removes the reservation. It skips a database that has been deleted,
-// and one whose replication factor is back at ReservedReplica.Factor because it has received
-// another replica in the meantime.
+// withReservationApplied is called when a node has just joined under the given tag. It gives that
+// node the role and the replicas that were reserved under the tag, and removes the reservation. It
+// skips a database that has been deleted, and one whose replication factor is back at
+// ReservedReplica.Factor because it has received another replica in the meantime.
 func (s *State) withReservationApplied(e Entry, tag string) *State {
 	r, ok := s.Reservation(tag)
 	if !ok {

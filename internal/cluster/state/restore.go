@@ -29,9 +29,10 @@ type Restore struct {
 // Origin is the point in the backed-up database's history at which a restored database starts. It
 // is unrelated to the origin of a document version.
 type Origin struct {
-	Database    string
-	DatabaseID  string    `json:",omitempty"`
-	Timeline    string    `json:",omitempty"` // empty for a logical backup, as are Transaction and Hash
+	Database   string
+	DatabaseID string `json:",omitempty"`
+	Timeline   string `json:",omitempty"` // empty for a logical backup, as are Transaction and Hash
+	// Transaction is the ID of the last storage transaction that was restored.
 	Transaction uint64    `json:",omitempty"`
 	Hash        uint64    `json:",omitempty"` // hash of that transaction's journal record
 	Time        time.Time `json:",omitzero"`

@@ -20,6 +20,9 @@ func newRestoreFixture(t *testing.T) fixture {
 	return fx
 }
 
+// A restore stays in progress after a client puts a record that calls the database "Normal", and
+// after a FinishRestore with another database's ID or with more replicas than there are nodes.
+// AbandonRestore deletes the database, although its lock mode prevents deletes.
 func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
@@ -53,6 +56,9 @@ func TestRestore_SoftDeleteOfPartialRestoreBecomesHard(t *testing.T) {
 	}
 }
 
+// The FinishRestore command lists four tasks to pause, and repeating it has no effect. ResumeTasks
+// resumes only the expiration task and the subscription "on": the subscription "off" was paused
+// already, and the subscription "gone" is deleted in between.
 func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 	fx := newRestoreFixture(t)
 	enabled, disabled, deleted := createSubscriptionCmd("on", ""), createSubscriptionCmd("off", ""), createSubscriptionCmd("gone", "")

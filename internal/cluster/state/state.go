@@ -57,7 +57,7 @@ type Node struct {
 	Tag string // 1 to 4 upper-case letters
 	URL string // URL at which clients and nodes reach it; empty until it is known
 
-	// The following fields are zero in a cluster that never had several nodes.
+	// RaftID, Role, Address and Instance are zero in a cluster that never had several nodes.
 
 	RaftID   uint64 `json:",omitempty"` // ID in the Raft configuration; 0 means RaftID(Tag). Read it with Node.ID.
 	Role     Role   `json:",omitempty"`

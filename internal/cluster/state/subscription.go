@@ -29,15 +29,18 @@ type Subscription struct {
 type SubscriptionOptions struct {
 	// Deletes makes the subscription also deliver the deletions of documents.
 	Deletes bool `json:",omitempty"`
-	// path of the document field that holds the ordering key, such as ShipTo.City
+	// OrderBy is the path of a document field, such as ShipTo.City. Documents with the same value
+	// in that field (their ordering key) go to one worker at a time, in the order of their last
+	// change.
 	OrderBy string `json:",omitempty"`
 	// VisibilityTimeout is how long a batch may stay unacknowledged before it is delivered again.
 	VisibilityTimeout time.Duration `json:",omitempty"`
-	// Retries is the number of failed deliveries after which a document becomes a dead letter.
+	// Retries is the number of failed deliveries after which a document becomes a dead letter: it
+	// is recorded as failed, and is no longer retried automatically.
 	Retries       int           `json:",omitempty"`
 	RetryAfter    time.Duration `json:",omitempty"` // the delay before the first retry; see Backoff
 	RetryAfterMax time.Duration `json:",omitempty"`
-	Delayed       bool          `json:",omitempty"` // a document whose @refresh is in the future waits until then
+	Delayed       bool          `json:",omitempty"` // hold a document back until the time in its @refresh metadata
 	Webhook       *Webhook      `json:",omitempty"`
 }
 
@@ -110,8 +113,8 @@ func compareKeys(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// Check returns an *InvalidCommandError if the definition exceeds a limit. It does not parse the
-// query, and it accepts an empty name.
+// Check returns an *InvalidCommandError if the definition is invalid, for example because it
+// exceeds a limit or has an empty query. It does not parse the query, and it accepts an empty name.
 func (s Subscription) Check() error {
 	err := cmp.Or(
 		checkString("Name", s.Name, subscriptionNameBytesMax),

@@ -15,7 +15,7 @@ import (
 // *InvalidCommandError.
 type CreateSubscription struct {
 	Name, DatabaseID string
-	Subscription     Subscription // without ID and Etag; an empty name is derived from the ID
+	Subscription     Subscription // without ID and Etag; if its Name is empty, it is named after its ID
 	Paused           bool         `json:",omitempty"`
 	Assign           Assignment   `json:",omitzero"`
 	Progress         []byte       `json:",omitempty"` // the start position; empty means the beginning

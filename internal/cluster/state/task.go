@@ -38,7 +38,7 @@ type Task struct {
 	// Progress is the position at which the next holder resumes. Only the nodes of the database
 	// group interpret it. For an encrypted database it is encrypted.
 	Progress []byte `json:",omitempty"`
-	// Sequence is the sequence number of the last save in this term.
+	// Sequence is the TaskSave.Sequence with which Progress was last saved in this term, or 0.
 	Sequence uint64 `json:",omitempty"`
 }
 

@@ -86,8 +86,9 @@ func (cmd SaveTasks) releasesAny() bool {
 	return slices.ContainsFunc(cmd.Saves, func(save TaskSave) bool { return save.Release })
 }
 
-// cloneForTaskChange returns a copy of a database whose tasks may be modified. A database that was
-// recreated under the same name has another ID, and does not match.
+// cloneForTaskChange returns a copy of the database with the given name and ID. The caller may
+// modify the Tasks slice of the copy. The error is a *DatabaseMissingError, also if the database
+// was recreated under the same name and so has another ID.
 func (s *State) cloneForTaskChange(name, id string) (*Database, error) {
 	d, ok := s.Database(name)
 	if !ok || d.ID != id {
@@ -150,6 +151,8 @@ func (s *State) saveTasks(cmd SaveTasks) (*State, []Outcome, error) {
 	return s.withDatabase(d), outcomes, nil
 }
 
+// changeTask applies a ChangeTask command. It checks the definitions of backup tasks and ongoing
+// tasks first, so a task that is found to be an orphan after that belongs to a subscription.
 func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {

@@ -10,6 +10,15 @@ import (
 
 // Only the owner can claim a task, only the holder can save, and only a restart moves the progress
 // back.
+//
+// applyAndWantDone takes whether the command must take effect, and returns the command's log index,
+// which for a claim or a restart is the task's new term. The test makes A the owner, and then B.
+// The commands that must fail are, in order:
+//   - a preferred node without a replica, and a pin without a preferred node;
+//   - a claim by B while A is the owner, a repeated claim, and a save by B while A is the holder;
+//   - a save by A after B's claim, a save after a restart, and a claim of a paused task;
+//   - a save in an earlier term, a progress that is too large, and a change for another database
+//     ID.
 func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	const id = "kR0AAAAAAAAAAAAAAAAAAA"
 	name := state.TaskName{Kind: "Expiration", Name: "Expiration"}

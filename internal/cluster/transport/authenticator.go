@@ -12,8 +12,8 @@ type Authenticator interface {
 	// dialing side calls it before the handshake, so that it reveals nothing about itself to a
 	// stranger: if Verify fails, only the error is sent.
 	Verify(conn net.Conn) error
-	// Identify returns an error unless the credentials belong to the particular node that peer
-	// describes. Both sides call it with the identity that the other side has presented in the
+	// Identify returns an error unless the credentials belong to the particular node with the given
+	// Identity. Both sides call it with the identity that the other side has presented in the
 	// handshake.
 	Identify(conn net.Conn, peer Identity) error
 	// CheckRevoked returns an error if the credentials belong to a node that was removed.

@@ -54,7 +54,9 @@ func (c *idleTimeoutConn) Write(b []byte) (int, error) {
 func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Duration) *Conn {
 	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
 	// Reset discards buffered bytes, so the peer must not have sent anything after its handshake
-	// message yet. A dialing peer cannot have, because it waits for the handshake response.
+	// message yet. A dialing peer cannot have, because it waits for the handshake response. For an
+	// accepting peer, this holds only if its service receives a message before it sends one; losing
+	// one of its keepalives is harmless.
 	r.Reset(c.conn)
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
 	c.closeOnce = sync.OnceValue(func() error {

@@ -15,7 +15,7 @@ type Refusal struct {
 	Reason string
 }
 
-// Refusals returns the recent refusals whose Number is greater than after, oldest first.
+// Refusals returns the recent refusals whose Number is greater than afterNumber, oldest first.
 func (e *Endpoint) Refusals(after uint64) []Refusal {
 	list, lost := e.refusals.Since(after, refusalsMax, nil)
 	for i := range list {

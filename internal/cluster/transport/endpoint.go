@@ -35,8 +35,8 @@ type Options struct {
 	EqualAtJoin []string
 	// Addresses returns the last known addresses of a member of the cluster, best first.
 	Addresses func(raftID uint64) []string
-	// Admit returns a *RefusedError for a node of this cluster that no longer belongs to it. It is
-	// called for both incoming and outgoing connections.
+	// Admit returns a *RefusedError for a node that has this cluster's ID but must not connect, for
+	// example because it was removed. It is called for both incoming and outgoing connections.
 	Admit func(from Identity) error
 	// OnHandshakeResponse is called when a member responds to a handshake of this node. self is the
 	// Raft ID under which this node sent the handshake, and peer is the member's Raft ID. A nil
@@ -251,9 +251,9 @@ func (e *Endpoint) checkRequest(req *handshakeRequest, self Identity) *RefusedEr
 }
 
 // admit returns the reason why Options.Admit does not let a node of this cluster use a service, or
-// nil. An open service admits every node. If admitsCopies is true, admit overrides a refusal that
-// has RefusedError.MayHandOver set, and so lets in a node that runs on a copy of a member's data
-// directory.
+// nil. A service with Service.Open set admits every node. If admitsCopies is true, admit overrides
+// a refusal that has RefusedError.MayHandOver set, and so lets in a node that runs on a copy of a
+// member's data directory.
 func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
 	if e.options.Services[service].Open || e.options.Admit == nil {
 		return nil
@@ -366,8 +366,9 @@ func (e *Endpoint) dialMemberOnce(ctx context.Context, to uint64, service string
 	return nil, errs
 }
 
-// reportResponse calls Options.OnHandshakeResponse for the services that every build has and only
-// members may use. A response for any other service implies nothing about this node's membership.
+// reportResponse calls Options.OnHandshakeResponse, but only for messagesService and
+// handshakeService. Every build has these two, and only members may use them. A response for any
+// other service implies nothing about this node's membership.
 func (e *Endpoint) reportResponse(self, peer uint64, service string, refusal *RefusedError) {
 	if e.options.OnHandshakeResponse != nil && (service == messagesService || service == handshakeService) {
 		e.options.OnHandshakeResponse(self, peer, refusal)
@@ -439,8 +440,8 @@ func (e *Endpoint) peerConns(id uint64) (list []*Conn) {
 	return list
 }
 
-// DialAddress connects to a service of the node at an address. If the service is open, that node
-// may belong to another cluster.
+// DialAddress connects to a service of the node at an address. If the service has Service.Open set,
+// that node may belong to another cluster.
 func (e *Endpoint) DialAddress(ctx context.Context, address, service string) (*Conn, error) {
 	return e.dial(ctx, 0, address, service, e.options.IdleTimeout)
 }
@@ -504,8 +505,8 @@ func (e *Endpoint) sendHandshake(
 	if refused := cmp.Or(e.checkIdentity(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
 		return resp, refused
 	}
-	// Revoked credentials do not block an open service, because the leader uses one to notify a
-	// removed node of its removal.
+	// Revoked credentials do not block a service with Service.Open set, because the leader uses
+	// such a service to notify a removed node of its removal.
 	if refused := e.checkRevoked(conn); refused != nil && !e.options.Services[req.Service].Open {
 		return resp, refused
 	}
@@ -518,7 +519,7 @@ func (e *Endpoint) sendHandshake(
 
 // compareClocks logs a warning if the peer's clock differs enough to make expiration and
 // last-write-wins conflict resolution behave unexpectedly. It compares the peer's time with the
-// middle of the round trip that began at sent, and tolerates the length of that round trip.
+// middle of the round trip that began at sentAt, and tolerates the length of that round trip.
 func (e *Endpoint) compareClocks(resp handshakeResponse, sent time.Time) {
 	received := e.options.Now()
 	if skew := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); skew.Abs() > clockDifferenceMax+received.Sub(sent) {

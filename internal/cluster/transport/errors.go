@@ -36,7 +36,8 @@ type RefusedError struct {
 	// MayHandOver reports that a node that is refused as Copied may still send its database writes
 	// to the other replicas; see Service.FromCopies. This field is not sent to the other node.
 	MayHandOver bool
-	// Outdated reports that the refused node's build does not know the cluster version.
+	// Outdated reports that the refused node's build is too old to support the cluster's current
+	// version (see Identity.NewestVersion).
 	Outdated bool
 
 	foreign  bool // this node refused a node of another cluster

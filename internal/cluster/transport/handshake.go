@@ -39,8 +39,9 @@ type Identity struct {
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
 	// Build is the product version. NewestVersion is the highest cluster version that the build
-	// knows, and AllowedVersion the highest that the node's settings allow. Older builds send none
-	// of them.
+	// supports, and AllowedVersion the highest that the node's settings allow. The cluster version
+	// determines which commands may appear in the Raft log (see package state), and is unrelated to
+	// the protocol version. Older builds send none of these three fields.
 	Build          string `json:",omitempty"`
 	NewestVersion  int    `json:",omitempty"`
 	AllowedVersion int    `json:",omitempty"` // 0 means no limit

@@ -252,8 +252,8 @@ func (e *Endpoint) laneIdleTimeout(l Lane) time.Duration {
 	return e.options.IdleTimeout
 }
 
-// backOff rejects posts for pause plus some jitter, or until the peer is known to be up. It reports
-// false if the endpoint is closing.
+// backOff makes the lane reject posted messages for the given duration plus some jitter, or until
+// the peer is known to be up. It reports false if the endpoint is closing.
 func (e *Endpoint) backOff(l *lane, pause time.Duration) bool {
 	l.setBackingOff(true)
 	defer l.setBackingOff(false)
@@ -327,7 +327,8 @@ func (c *Conn) sendAll(messages [][]byte) error {
 // kindPosted is the message kind of posted messages.
 const kindPosted = 1
 
-// receive passes the messages that another node posts on c to handle, until the connection ends.
+// receive calls the function handle with each message that another node posts on c, until the
+// connection ends.
 func (e *Endpoint) receive(c *Conn, handle func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()

@@ -6,12 +6,13 @@ const (
 	// frameBodyMax limits the body of a frame. A longer message continues in the next frame, so
 	// that the peer never waits long for a sign of progress.
 	frameBodyMax = 1 << 20
-	// MessageBytesMax limits the size of a message. It fits the largest command that the settings
-	// allow, with its envelope.
+	// MessageBytesMax limits the size of a message. It fits the largest cluster command that the
+	// settings allow, together with the Raft message that carries the command.
 	MessageBytesMax = 257 << 20
 	// handshakeBytesMax limits what an unauthenticated peer may send.
 	handshakeBytesMax = 64 << 10
-	// reasonRunesMax limits the text that an unauthenticated peer can put into the log.
+	// reasonRunesMax limits the length of a refusal's reason from an unauthenticated peer, which
+	// this node passes to its logger.
 	reasonRunesMax = 500
 	// handshakeTimeout is how long the peer may take to complete a handshake.
 	handshakeTimeout = 5 * time.Second

@@ -23,7 +23,7 @@ func (e *Endpoint) PeerInfo(id uint64) (PeerInfo, bool) {
 
 // recordPeerInfo records the handshake of an admitted member.
 func (e *Endpoint) recordPeerInfo(req *handshakeRequest) {
-	// for an open service, Options.Admit has not checked that the node is a member
+	// For a service with Service.Open set, Options.Admit has not checked that the node is a member.
 	if e.options.Services[req.Service].Open {
 		return
 	}

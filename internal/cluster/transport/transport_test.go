@@ -86,7 +86,7 @@ func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*
 		_ = n.Serve(l) // returns when l is closed
 	}()
 	n.stop = sync.OnceFunc(func() {
-		_ = l.Close() // l is open, because stop runs only once
+		_ = l.Close() // cannot fail: l is still open, because stop runs only once
 		n.Close()
 		<-served
 	})

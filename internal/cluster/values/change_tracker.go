@@ -60,7 +60,7 @@ func (c *changeTracker) lastChanged(id string) uint64 {
 	return max(c.baseline, c.lastChange[id])
 }
 
-// LastChangeIndex returns the index of the entry that last changed a compare-exchange value of the
-// database with the given ID, or a later index. A view that is opened now may not include that
-// entry yet.
+// LastChangeIndex returns the index of the Raft log entry that last changed a compare-exchange
+// value of the database with the given ID, or a later index. A View that is opened now may not
+// include that entry yet.
 func (r *Reader) LastChangeIndex(id string) uint64 { return r.tracker.lastChanged(id) }

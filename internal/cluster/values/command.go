@@ -34,9 +34,9 @@ func Check(cmd Command) error { return cmd.check() }
 
 // PutCompareExchange stores a value under a key. The index of a value, which serves as its version,
 // is the log index of its last change. If Index is 0, the key must not exist; otherwise the current
-// value must have that index. If this condition is not met, nothing changes, and the outcome is not
-// Successful. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
-// *CompareExchangeKeyTooLongError, fault.TooLarge.
+// value must have that index. If this condition is not met, nothing changes, and
+// ExchangeOutcome.Successful is false. Errors: *state.DatabaseMissingError,
+// *state.InvalidCommandError, *CompareExchangeKeyTooLongError, fault.TooLarge.
 type PutCompareExchange struct {
 	Name  string // database name
 	Key   string
@@ -56,14 +56,14 @@ type DeleteCompareExchange struct {
 	Index uint64
 }
 
-// ExpireCompareExchange deletes up to expireMax values of a database that had expired when the
-// command was proposed, oldest first. Its result has the number of deleted values. Errors:
-// *state.DatabaseMissingError.
+// ExpireCompareExchange deletes up to expireMax values of the database Name that had expired when
+// the command was proposed, oldest first. Outcome.Numbers[0] is the number of deleted values.
+// Errors: *state.DatabaseMissingError.
 type ExpireCompareExchange struct{ Name string }
 
-// NextIdentities allocates numbers from identities, which start at 1. Its result has the last
-// allocated number for each request, in the same order. Errors: *state.DatabaseMissingError,
-// *state.InvalidCommandError.
+// NextIdentities allocates numbers from identities, which start at 1. Takes lists how many numbers
+// to take from which identity. Outcome.Numbers has the last allocated number for each element of
+// Takes, in the same order. Errors: *state.DatabaseMissingError, *state.InvalidCommandError.
 type NextIdentities struct {
 	Name  string // database name
 	Takes []IdentityRequest
@@ -77,8 +77,8 @@ type IdentityRequest struct {
 }
 
 // SeedIdentity sets the latest value of an identity. Unless Force is set, it only raises the value.
-// Its result has the resulting value. Errors: *state.DatabaseMissingError,
-// *state.InvalidCommandError.
+// Outcome.Numbers[0] is the identity's latest value afterwards. Errors:
+// *state.DatabaseMissingError, *state.InvalidCommandError.
 type SeedIdentity struct {
 	Name     string // database name
 	Identity string

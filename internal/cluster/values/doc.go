@@ -1,6 +1,6 @@
 // Package values stores the cluster-wide data of databases:
 //   - compare-exchange values, which are key-value pairs that change only if the caller names their
-//     current version;
+//     current index: the index of the Raft log entry that last wrote the value;
 //   - identities, which are counters from which document IDs are generated;
 //   - cluster-wide transactions, which write documents and compare-exchange values atomically.
 //
@@ -12,9 +12,10 @@
 // commands. Its documents stay in the store until every replica of the database has applied them.
 //
 // An atomic guard is a compare-exchange value that records which cluster-wide transaction last
-// wrote a document, so that conflicting transactions are detected. RestoreGuards (guard.go) writes
-// the guards of documents that no transaction in this cluster's log has written. A Recorder
-// (recorder.go) keeps recent changes in memory for a continuous backup.
+// wrote a document, so that conflicting transactions are detected. A document that was restored
+// from a backup or imported may need a guard although no transaction in this cluster's log has
+// written it; RestoreGuards (guard.go) writes such guards. A Recorder (recorder.go) keeps recent
+// changes in memory for a continuous backup.
 //
 // The data of an encrypted database is sealed (encrypted) before it enters the log, and opened
 // (decrypted) by its reader, so Writer.Apply needs no key; see sealing.go.

@@ -30,8 +30,9 @@ type TransactionConflictError struct {
 	// names the conflicting compare-exchange value.
 	ID  string `json:",omitempty"`
 	Key string `json:",omitempty"`
-	// Expected is the index of the guard or value that the caller saw, and Actual is its current
-	// index. An index of 0 means that the guard or value does not exist.
+	// Expected is the version of the guard or value that the caller saw, and Actual is its current
+	// version. A version is the log index of the last change; 0 means that the guard or value does
+	// not exist.
 	Expected, Actual uint64
 }
 

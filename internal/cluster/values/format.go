@@ -65,9 +65,12 @@ const (
 //	values-gone              database id                                 empty: the database is gone, its rows are being removed
 //	values                   "applied"                                   log index (8) of the last entry whose effect is here
 const (
-	expiryTree              = "compare-exchange.expiry"
-	identitiesTree          = "identities"
-	countsTree              = "value-counts"
+	expiryTree     = "compare-exchange.expiry"
+	identitiesTree = "identities"
+	countsTree     = "value-counts"
+	// requestsTree holds the outcomes of recent commands by state.Entry.RequestID, so that a
+	// retried command is not applied twice. requestOrderTree orders the same requests by age, so
+	// that the oldest can be dropped.
 	requestsTree            = "value-requests"
 	requestOrderTree        = "value-request-order"
 	droppedTree             = "values-gone"
@@ -155,7 +158,7 @@ func expiryKey(rowKey []byte, ticks uint64) []byte {
 
 // CompareExchange is one compare-exchange value.
 type CompareExchange struct {
-	Key   string // with the upper and lower case in which it was first given
+	Key   string // spelled as when it was first put; in an encrypted database, as when it was last put
 	Index uint64 // log index of the last change
 	// Expires is when the value expires; zero means never.
 	Expires time.Time

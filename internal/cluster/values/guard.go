@@ -16,12 +16,15 @@ const restoredGuardSuffix = `,"@metadata":{"Restored":true}}`
 // backup or imported.
 type MissingGuard struct {
 	ID string
-	// Index is the index of the outdated guard to replace, or 0 if the document has none.
+	// Index is the CompareExchange.Index of the outdated guard to replace, or 0 if the document has
+	// no guard.
 	Index uint64
 }
 
 // IsRestoredGuard reports whether x is a guard that RestoreGuards wrote and that no transaction has
-// updated since. Unlike other guards, its index is not in the change vector of its document.
+// updated since. A transaction uses its log index both as the index of a guard and in the change
+// vector of the guarded document. A restored guard has a log entry of its own, so its index is not
+// in the document's change vector.
 func (x *CompareExchange) IsRestoredGuard() bool {
 	return IsGuardKey(x.Key) && bytes.HasSuffix(bytes.TrimSpace(x.Value), []byte(restoredGuardSuffix))
 }

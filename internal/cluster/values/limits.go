@@ -12,10 +12,11 @@ const (
 	// identityBytesMax limits the name of an identity. It equals the limit of the document IDs that
 	// are generated from it.
 	identityBytesMax = 512
-	// valueRequestsMax is how many results of requests are remembered. Each takes about 200 bytes
-	// on disk. The limit is higher than for the commands of package state, because clients that
-	// contend for a compare-exchange value, as for a lock, can send hundreds of requests in the
-	// seconds before one of them retries.
+	// valueRequestsMax is how many outcomes of recent commands are stored by request ID, so that a
+	// retry returns the first outcome instead of applying the command again. Each takes about 200
+	// bytes on disk. The limit is higher than for the commands of package state, because clients
+	// that contend for a compare-exchange value, as for a lock, can send hundreds of requests in
+	// the seconds between one client's request and its retry.
 	valueRequestsMax = 16_384
 	// SealedNamesMax is how many keys or identity names one pass of View.sortedNames returns, when
 	// it lists them for an encrypted database. A pass holds up to twice that many in memory.
@@ -23,8 +24,9 @@ const (
 	// expireMax limits the values that one ExpireCompareExchange deletes, and so how long it delays
 	// other commands.
 	expireMax = 1024
-	// TransactionWritesMax limits the documents and values of one cluster-wide transaction. Package
-	// docstore numbers the documents of a transaction up to this limit.
+	// TransactionWritesMax limits the documents and values of one cluster-wide transaction. It must
+	// not exceed docstore.ClusterTxWritesMax, which bounds the position in its transaction that a
+	// document's change vector can record.
 	TransactionWritesMax = 1 << 16
 	// transactionsPurgeMax limits the stored transactions that one ConfirmTransactions deletes.
 	transactionsPurgeMax = 4096
@@ -37,6 +39,6 @@ const (
 	// delays other commands.
 	purgeMax = 1024
 	// chunkBytes is the approximate size of a snapshot chunk. The receiver writes each chunk in one
-	// transaction.
+	// storage transaction.
 	chunkBytes = 1 << 20
 )

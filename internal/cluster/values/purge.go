@@ -32,8 +32,8 @@ func (w *Writer) MarkDropped(index uint64, id string) error {
 	return w.put(droppedTree, []byte(id), nil)
 }
 
-// hasTransactions reports whether the database has stored transactions, or records of their
-// confirmation.
+// hasTransactions reports whether the database has stored cluster-wide transactions, or records of
+// their confirmation.
 func (w *Writer) hasTransactions(id string) (bool, error) {
 	for _, err := range w.transactions.AscendPrefix(w.tx, "", []byte(id)) {
 		return err == nil, err
@@ -69,8 +69,8 @@ func (s *Store) PurgeStep() error {
 }
 
 // purgeSome deletes up to budget rows of the first database in droppedTree, and removes the
-// database from that tree once it has no rows left. It reports whether rows of any database may
-// remain.
+// database from that tree once it has no rows left. It reports whether rows of this or another
+// dropped database may remain.
 func (w *Writer) purgeSome(budget int) (more bool, err error) {
 	view, ok := w.tx.Tree(droppedTree)
 	if !ok {

@@ -61,11 +61,12 @@ type Recorder struct {
 	mu            sync.Mutex // guards the fields below
 	completeAfter uint64     // changes holds every change after this index
 	changes       []Change   // ordered by index, and sealed if the database is encrypted
-	bytes         int
+	// the sum of sizeBytes over changes
+	bytes int
 }
 
-// Record starts to record the changes of the database with the given ID. The Raft loop calls
-// commitPoint for each change, so it must not block. The caller must close the result.
+// Record starts to record the changes of the database with the given ID. commitPoint must not
+// block, because the Raft loop calls it for each change. The caller must close the result.
 func (r *Reader) Record(id string, commitPoint func() CommitPoint) *Recorder {
 	tracker := r.tracker
 	tracker.mu.Lock()
@@ -106,8 +107,9 @@ func (r *Recorder) discardLocked(index uint64) {
 	}
 }
 
-// add records c before its transaction is committed. If the commit fails, the log entry is applied
-// again later with the same effect, so add ignores an index that it has already recorded.
+// add records c before the storage transaction that applies it is committed. If the commit fails,
+// the log entry is applied again later with the same effect, so add ignores an index that it has
+// already recorded.
 func (r *Recorder) add(c Change) {
 	c.Applied = r.commitPoint()
 	r.mu.Lock()
@@ -123,9 +125,8 @@ func (r *Recorder) add(c Change) {
 }
 
 // Changes returns the changes that r has recorded and that the view's snapshot contains, oldest
-// first. The result after is the index from which the list is complete: the list has every change
-// of the database with a greater index, up to the view's index. The caller must not modify the
-// changes.
+// first. The list has every change of the database whose log index is greater than completeAfter
+// and at most View.Index. The caller must not modify the changes.
 func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
 	index, err := v.Index()
 	if err != nil || r.databaseID != v.databaseID {

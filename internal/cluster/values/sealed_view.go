@@ -23,8 +23,8 @@ func (v *View) getSealed(key string) (CompareExchange, bool, error) {
 	return value, true, err
 }
 
-// listSealed implements List for an encrypted database. Its rows are ordered by their sealed keys,
-// so it has to sort the plaintext keys itself.
+// listSealed implements List for an encrypted database. The rows of such a database are ordered by
+// their sealed keys, so listSealed has to decrypt the keys and sort them.
 func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 	sealedKeys := func(yield func(string, error) bool) {
 		for value, err := range v.listStored("") {

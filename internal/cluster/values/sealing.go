@@ -16,21 +16,21 @@ import (
 )
 
 // In the log and in the value store, the data of an encrypted database is sealed (encrypted) with
-// keys that are derived from the database's key. Cluster.Propose seals a command before it enters
-// the log and opens (decrypts) its result, and views open what they read. Everything in between
-// sees only opaque strings, so Writer.Apply needs no key.
+// keys that are derived from the database's encryption key. Cluster.Propose seals a command before
+// it enters the log and opens (decrypts) its result, and views open what they read. Everything in
+// between sees only opaque strings, so Writer.Apply needs no encryption key.
 //
 // A name is a compare-exchange key, the name of an identity, or a document ID. A sealed name is a
 // string of digits and lower-case letters. It is deterministic and independent of the name's case,
-// so that commands on the same key still find the same row. In the key of an atomic guard,
-// GuardPrefix stays in plaintext, so that Writer.Apply can derive that key from a sealed document
-// ID. A sealed value is a JSON string.
+// so that commands on the same name still find the same row. In the name of an atomic guard,
+// GuardPrefix stays in plaintext, so that Writer.Apply can derive the guard's sealed name from a
+// sealed document ID. A sealed value is a JSON string.
 
 // Encryption provides the keys and randomness for sealing. It may be zero if there are no encrypted
 // databases.
 type Encryption struct {
-	// Key returns the key that all replicas of d share. Cluster.Propose and views return its
-	// errors.
+	// Key returns the encryption key that all replicas of d share. If it fails, Cluster.Propose or
+	// the View that needed the key returns the error.
 	Key    func(d *state.Database) (*secret.Sealed, error)
 	Random io.Reader // must be cryptographically secure
 }
@@ -238,9 +238,10 @@ func (d *DocumentWrite) open(s *Sealer) (err error) {
 	return err
 }
 
-// open decrypts x in place. The guard that a transaction writes is built while the entry is
-// applied, without a key, so its value is plain JSON around the sealed ID and not a sealed string.
-// For such a guard, open decrypts the key and rebuilds the value from it.
+// open decrypts x in place. The guard that a transaction writes is built while the log entry is
+// applied, without the encryption key, so its value is plain JSON around the sealed document ID and
+// not a sealed string. For such a guard, open decrypts x.Key and rebuilds the value from the
+// document ID in it.
 func (x *CompareExchange) open(s *Sealer) (err error) {
 	if IsGuardKey(x.Key) && !strings.HasPrefix(string(x.Value), `"`) {
 		if x.Key, err = s.openName(x.Key); err == nil {

@@ -55,13 +55,15 @@ type DocumentWrite struct {
 	AnyGuard   bool            `json:",omitempty"` // do not check the guard
 	SaveBefore bool            `json:",omitempty"` // save the previous version as a revision
 	// Base is the change vector that the document had on the proposing node: see
-	// docstore.ClusterTx.Base. It is nil below state.DurabilityVersion.
+	// docstore.ClusterTx.Base. It is nil while the cluster version is below
+	// state.DurabilityVersion.
 	Base *string `json:",omitempty"`
 }
 
 // ConfirmTransactions records that the replica on the node with the given Tag has applied all
-// transactions up to Index. It deletes up to transactionsPurgeMax stored transactions that all
-// replicas have confirmed.
+// transactions up to the log index Index. It deletes up to transactionsPurgeMax stored transactions
+// that all replicas have confirmed. The command has no effect if the database Name has been
+// recreated, and so no longer has the ID DatabaseID.
 type ConfirmTransactions struct {
 	Name, DatabaseID, Tag string
 	Index                 uint64

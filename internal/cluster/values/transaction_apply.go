@@ -15,9 +15,10 @@ type transactionRow struct {
 	Documents []DocumentWrite
 }
 
-// apply writes the values and guards, and stores the documents for the replicas. A conflict is an
-// outcome and not a rejection, so that it is remembered: a retry of a transaction that conflicted
-// must not succeed later.
+// apply writes the values and guards, and stores the documents for the replicas. It returns a
+// conflict in the Outcome and not as a rejection, because Writer.Apply stores only outcomes for
+// retries. A retry of a transaction that conflicted must return the same conflict, and not succeed
+// later.
 func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	conflict, err := c.findConflict(w)
 	if conflict != nil || err != nil {

@@ -21,7 +21,8 @@ type View struct {
 
 	transactions *table.Table
 
-	sealer func() (*Sealer, error) // returns the database's Sealer; nil unless the database is encrypted
+	// sealer returns the database's Sealer. The field is nil unless the database is encrypted.
+	sealer func() (*Sealer, error)
 }
 
 // Reader reads the store. Its methods are safe for concurrent use, also while the Raft loop writes.
@@ -195,8 +196,8 @@ func (r *Reader) Check() iter.Seq[error] {
 
 // checkValues checks the counts and the entries of expiryTree against rows, which is the table of
 // compare-exchange values, and checks requestsTree and requestOrderTree against each other. A
-// dropped database may be partly purged, so its counts are not checked, and the total number of
-// expiration entries is checked only if there is no such database.
+// deleted database that is listed in droppedTree may be partly purged, so its counts are not
+// checked, and the total number of expiration entries is checked only if there is no such database.
 func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 	counts, expiries := map[string]valueCounts{}, uint64(0)
 	report := func(format string, args ...any) {

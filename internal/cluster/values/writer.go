@@ -102,7 +102,7 @@ type Writer struct {
 	change       Change // the changes of the current entry so far
 }
 
-// Begin starts a transaction. End it with Store.Commit or Writer.Rollback.
+// Begin starts a storage transaction. End it with Store.Commit or Writer.Rollback.
 func (s *Store) Begin() (*Writer, error) {
 	tx, err := s.env.Write()
 	if err != nil {
@@ -124,14 +124,15 @@ func (s *Store) Commit(w *Writer) error {
 	return nil
 }
 
-// WithTx calls fn with w's transaction, so that other changes commit atomically with it.
+// WithTx calls fn with w's storage transaction, so that other changes commit atomically with it.
 func (w *Writer) WithTx(fn func(tx *storage.WriteTx) error) error { return fn(w.tx) }
 
 // Rollback discards w's changes.
 func (w *Writer) Rollback() { w.tx.Rollback() }
 
-// Apply applies the command of e, unless its request ID has been seen before. A rejection is
-// returned in Result.Err. The error is a storage error, after which the caller must roll back.
+// Apply applies the command of e, unless an outcome is already stored for e.RequestID, in which
+// case it returns that outcome. A rejection is returned in Result.Err. The error is a storage
+// error, after which the caller must roll back.
 func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, error) {
 	w.applied = e.Index
 	previous, ok, err := findRequest(w.tx, e.RequestID)
@@ -143,7 +144,8 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 	case err != nil:
 	case e.SealedFor != "" && e.SealedFor != d.ID, e.SealedFor == "" && d.Encrypted:
 		// The command was sealed for another database, or was not sealed although this database is
-		// encrypted. So the name belonged to another database when the command was proposed.
+		// encrypted. So the database name belonged to another database when the command was
+		// proposed.
 		err = &state.DatabaseMissingError{Name: cmd.database()}
 	case e.SealedFor == "":
 		// Only a plaintext command can be validated here. A sealed one was validated by its
@@ -294,7 +296,8 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 	return Outcome{Exchange: out}
 }
 
-// putExchange stores c.Value and c.Expires under the key name, with the given index. It ignores the
+// putExchange stores c.Value and c.Expires under spelledKey, which is the compare-exchange key in
+// its original upper and lower case. index is the log index of the change. putExchange ignores the
 // other fields of c. If exists is true, old is the value that is being replaced.
 func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
 	key, ticks := valueKey(w.databaseID, name), expiryTicks(c.Expires)
@@ -382,8 +385,8 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 	// Check all identities for overflow first, so that the command is atomic. Each must have room
-	// for the largest count (math.MaxInt32) once per request, which is enough even if all requests
-	// name the same identity.
+	// for the largest count (math.MaxInt32) once per element of c.Takes, which is enough even if
+	// all elements name the same identity.
 	for _, request := range c.Takes {
 		current, _, err := w.getIdentity(request.Identity)
 		if err != nil {

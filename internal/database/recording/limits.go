@@ -1,7 +1,7 @@
 package recording
 
-// BodyBytesMax limits the body of an entry. It exceeds the largest request. A longer command is
-// recorded as Other.
+// BodyBytesMax limits the body of an entry. The limit is above the size of the largest request. A
+// command that exceeds it is recorded with the kind Other, without its fields.
 const BodyBytesMax = 1 << 29
 
 // initialReadBytes is the most memory that is allocated for a body before any of it has been read,

@@ -12,8 +12,9 @@ import (
 // UnreferencedStream is a stream that is not a blob: an upload or garbage.
 type UnreferencedStream struct {
 	Number Number
-	// Upload is true if Begin has started the stream and neither Finish nor Abandon has ended it.
-	// Otherwise the stream is garbage.
+	// Upload is true if Begin has started the stream and neither Finish nor Abandon has ended it,
+	// which includes an upload that a crash has interrupted. Otherwise the stream is marked as
+	// garbage.
 	Upload bool
 }
 

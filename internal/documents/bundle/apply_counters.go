@@ -13,8 +13,8 @@ import (
 // list is updated. The document may be missing or in conflict; the counters become visible as soon
 // as it exists.
 //
-// If data is not a valid group row, the error is of kind fault.Corrupt or is a *row.CorruptError.
-// After any other error, the caller must roll back tx.
+// If data is not a valid counter group, the error is of kind fault.Corrupt or is a
+// *row.CorruptError. After any other error, the caller must roll back tx.
 func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, err error) {
 	r, err := decodeRemoteRow("counters", data, countrow.Problem)
 	if err != nil {

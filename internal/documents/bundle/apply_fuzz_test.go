@@ -101,8 +101,8 @@ func FuzzApplySeries(f *testing.F) {
 	})
 }
 
-// The inputs are no data, data that is not a row, a row of another table, and a counter row without
-// fields that is followed by an extra byte.
+// The four inputs are nil, bytes that are not a row, a row of another table, and a counter row that
+// has no fields and is followed by an extra byte.
 func TestApply_RejectsInvalidRows(t *testing.T) {
 	r := newReplica(t, "A", "0123456789012345678901")
 	for _, data := range [][]byte{nil, []byte("x"), row.Append(nil, 1, []byte("d\x00")), append(row.Append(nil, countrow.Kind), 0)} {

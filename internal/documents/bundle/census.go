@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Census is one page of the list of documents that another replica has. A replica that was
+// Census is one part of the list of documents that another replica has. A replica that was
 // disconnected for so long that the others purged tombstones without it uses a census to find the
-// deletes that it has missed. The page covers the IDs after the field After, up to and including
+// deletes that it has missed. The part covers the IDs after the field After, up to and including
 // Upto. Replicas exchange it as JSON.
 type Census struct {
 	After, Upto string   // lower-case IDs; an empty Upto means no upper bound
@@ -23,9 +23,9 @@ type Census struct {
 // replica once had it. So the document was deleted if that replica now lacks it, or has an
 // unrelated new document under its ID.
 //
-// The real tombstone has been purged, so ApplyCensus applies a substitute. Its change vector
-// includes the document's and settled, and its time is one tick after the document's, so that it
-// supersedes the document.
+// The real tombstone has been purged, so ApplyCensus applies a substitute. The substitute
+// supersedes the document: its change vector is the merge of the document's vector and the settled
+// vector, and its time is one tick (100 ns) after the document's.
 func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || mutation.Is(mutation.ReturnDeleted) {

@@ -8,8 +8,12 @@ import (
 )
 
 // IsLate reports whether another replica may know every write in the change's vector and still lack
-// the change. That is the case for a revision saved after its version was replaced, and for the
-// result of merging two versions here. Any conflicting version may be such a result.
+// the change. Replication normally skips a change whose writes the receiver knows, but cannot rely
+// on that for a late change.
+//
+// A change is late if its row was written without a new write in its change vector. That is the
+// case for a revision that was saved after its version of the document was replaced, and for the
+// result of merging two versions on this replica. Any conflicting version may be such a result.
 func (c *Change) IsLate() bool {
 	return c.Kind == Conflicts ||
 		(c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) &&
@@ -44,6 +48,6 @@ func (c *Change) VectorText() []byte {
 	}
 }
 
-// DocumentID returns the ID of the document that the change belongs to. c must be of one of the
-// External kinds. For counters and time series, the ID is in lower case.
+// DocumentID returns the ID of the document that the change belongs to. c.Kind must be in the set
+// of kinds External. For counters and time series, the ID is in lower case.
 func (c *Change) DocumentID() string { return rowDocumentID(c.Kind, &c.Row) }

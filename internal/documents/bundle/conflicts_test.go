@@ -173,7 +173,8 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 }
 
 // A put that resolves a conflict keeps the conflicting versions as revisions, unless the revision
-// policy for conflicts is disabled.
+// policy for conflicts is disabled. The first body is put locally, the second arrives as a
+// conflicting version from another replica, and the put of the third resolves the conflict.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
 		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
@@ -314,8 +315,10 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	}
 }
 
-// ByID yields documents in conflict in ID order among the others. Each appears as its main version,
-// here the local one, which the casing of the ID shows.
+// ByID yields documents in conflict in ID order among the others. Each is represented by one of its
+// versions (see docstore.MainVersion), here the local one, because the other is a delete. Most of
+// those deletes spell the ID in another casing, so the IDs in the result show which version was
+// chosen.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	m.open(t)

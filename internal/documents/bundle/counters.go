@@ -22,7 +22,7 @@ type CountersResult struct {
 
 // ChangeCounters applies ops, in order, to the counters of one document. If the list of counter
 // names changes, it then writes the document once. The list changes when a counter is created or
-// deleted, and when a merge changes the casing of a name.
+// deleted, and when a counter.Merge operation changes the casing of a name.
 //
 // It returns a *docstore.MissingDocumentError if the document does not exist, and the errors of
 // counter.Store.Do. If an operation is refused after an earlier one has written, the caller must
@@ -63,7 +63,8 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 }
 
 // updateCounterList writes the document with its current counter names, unless its list already
-// matches. before is the result of extensionSnapshot from before the counters were changed.
+// matches. before is the result of extensionSnapshot, taken before the counters were changed, so
+// that a revision of the previous version shows the earlier values.
 func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, before *docstore.Extensions) (docstore.Document, error) {
 	names, err := s.counterNames(tx, key)
 	if err != nil {

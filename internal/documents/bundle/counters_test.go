@@ -102,8 +102,8 @@ func (m *counterModel) delete(t *rapid.T) {
 	}
 }
 
-// change applies random operations to a document. It checks their outcomes, their change events,
-// and whether the document changed.
+// change applies random operations to the counters of a document. It checks their outcomes, their
+// change events, and that the document is written only if the set of counter names changes.
 func (m *counterModel) change(t *rapid.T) {
 	id := drawID(t)
 	ops := rapid.SliceOfN(rapid.Custom(drawOp), 1, 6).Draw(t, "ops")

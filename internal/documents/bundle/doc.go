@@ -27,8 +27,12 @@
 //     extensions but leaves them stored, because it may still lose to a concurrent write
 //     (docstore/tentative.go).
 //   - The version of a change vector is the list of its writes, in a form that is the same in every
-//     group (changevector.Vector.Version). A holder entry is an entry that names a group that
-//     already has this version (changevector.HolderTag).
+//     group (changevector.Vector.Version). The version of a document, in contrast, is one of its
+//     states. A holder entry is an entry of a change vector that names a group that already has the
+//     vector's version (changevector.HolderTag).
+//
+// A call of mutation.Is guards a deliberate bug for mutation testing, and is false in normal
+// builds.
 //
 // Every method runs in the transaction that it is given. Any number of goroutines may read, but
 // only one at a time, "the writer", may write.

@@ -10,13 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A change from outside the group may name writes of this group that this replica does not have.
-// They may be in transit from another replica, lost with that replica, or forged. Storing a forged
-// entry would make the real writes with those etags look outdated.
+// The change vector of a change from outside the group may name writes of this group that this
+// replica does not have. They may be in transit from another replica, lost with that replica, or
+// forged. Storing a forged entry would make the real writes with those etags look outdated.
 
 // writeBounds describes the writes of this group that an external change may name.
 type writeBounds struct {
-	known       changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
+	known changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
+	// the ID of this replica's current epoch in change vectors
 	ownID       string
 	ownLastEtag int64 // no write of this replica, not even a lost write, has a higher etag
 	// peers holds the IDs of the replicas of this group whose writes are checked, or is nil; see
@@ -105,9 +106,10 @@ func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]Validat
 				accepted = append(accepted, item)
 			}
 		case !batch.TrimUnknown || !changevector.SameReplica(item.writes[i].DatabaseID, bounds.ownID):
-			// Counters cannot be trimmed, because their sums include the unknown writes. With
-			// TrimUnknown, a counter group that names an unknown write of this replica is certainly
-			// forged, so it matches no case and is skipped.
+			// Counters cannot be trimmed, because their sums include the unknown writes, so they
+			// cause an error even with TrimUnknown. The exception is a counter group that names an
+			// unknown write of this replica, which is certainly forged. With TrimUnknown, it
+			// matches no case of this switch, and is dropped.
 			return nil, &AheadError{ID: item.DocumentID, Entry: item.writes[i]}
 		}
 	}
@@ -115,7 +117,8 @@ func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]Validat
 }
 
 // AheadError reports an external change that claims to contain a write of this group that this
-// replica does not have.
+// replica does not have. ID is the ID of the change's document, and Entry is the entry of its
+// change vector that names the write.
 type AheadError struct {
 	ID    string
 	Entry changevector.Entry

@@ -37,8 +37,8 @@ type ExternalBatch struct {
 // replica's known vector.
 //
 // It returns an *AheadError if the batch names an unknown write of this group, and an error of kind
-// fault.TooLarge if a row would name too many replicas. After an error, the caller must roll back
-// tx.
+// fault.TooLarge if the change vector of a row would name too many replicas. After an error, the
+// caller must roll back tx.
 func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	startEtag, err := s.LastEtag(tx)
 	if err != nil {
@@ -77,9 +77,9 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 	if docstore.IsHiLo(validated.DocumentID) {
 		return s.HiLo().Raise(tx, validated.ID, validated.Data)
 	}
-	// The item deletes extensions to complete a tentative delete of the document in the sender's
-	// group. If the document exists here, that delete has lost to a concurrent write, so the item
-	// is ignored.
+	// An item with isCleanup deletes extensions to complete a tentative delete of the document in
+	// the sender's group. If the document exists here, that delete has lost to a concurrent write,
+	// so the item is ignored.
 	if validated.isCleanup {
 		if exists, err := s.Exists(tx, foldID(validated.DocumentID)); err != nil || exists {
 			return err

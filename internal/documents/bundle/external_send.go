@@ -46,7 +46,8 @@ func (c *Change) Ticks() (ticks int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(c.Row.Field(docrow.FieldTime))), true
 }
 
-// IsDelete reports whether the change deletes a document or part of its history.
+// IsDelete reports whether the change is a delete: a deletion marker, or a revision or conflicting
+// version that records the delete of its document.
 func (c *Change) IsDelete() bool {
 	switch c.Kind {
 	case Revisions:
@@ -130,7 +131,8 @@ func replaceRowVector(kind Kind, r *row.Row, vector string) []byte {
 // the change's version and its holders, including from.
 //
 // ok is false if the other group already has the change, or if the change must stay in this
-// cluster: see StaysInCluster. For the ID of a HiLo document, only the document itself is sent.
+// cluster: see StaysInCluster. Of a HiLo document, only the document itself is sent, and not its
+// tombstone, revisions or other rows.
 func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {

@@ -36,13 +36,19 @@ type ValidatedItem struct {
 const externalFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
 	docrow.Reverted | docrow.FirstRevision | docrow.Forced
 
-// ticksMax is the latest time that an item may have. It leaves room for the times of later writes.
+// ticksMax is the latest time that an item may have, in the unit of Item.Ticks. A write gets a
+// later time than the version that it replaces, so an item must not use up the range of valid
+// times.
 var ticksMax = docrow.TimeToTicks(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
 
 // Validate checks an untrusted item from outside the group, as far as that is possible without the
 // database, and returns it in normalized form. If ignoreDeletes is true, it strips everything that
-// would delete data, and the metadata @expires and @refresh. ok is false if nothing should be
-// stored.
+// would delete data, and the metadata @expires and @refresh.
+//
+// ok is false if nothing should be stored. Besides an invalid item, that applies to an item that
+// only deletes data while ignoreDeletes is true, to an item in a collection that is private to a
+// cluster (docstore.IsBookkeeping), and to any item with the ID of a HiLo document, other than that
+// document itself.
 func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err error) {
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
 	vi.isCleanup = item.Flags&docrow.Cleanup != 0
@@ -63,7 +69,9 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 	return vi, ok && err == nil && (vi.Kind == Documents || !docstore.IsHiLo(vi.DocumentID)), err
 }
 
-// parseVector parses one of the item's change vectors and adds its writes to vi.writes.
+// parseVector parses one of the item's change vectors and adds its writes to vi.writes. It rejects
+// a vector that exceeds the limits for external changes, or that has an entry in the form that is
+// used only inside a group (changevector.Entry.IsLocal).
 func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
@@ -77,9 +85,10 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	return v, nil
 }
 
-// normalizeVector reduces vi.vector to its version, plus the holder entries whose fingerprint
-// matches this item; other holder entries refer to other versions. r is the item's row if it is a
-// counter or time series row, and nil otherwise.
+// normalizeVector reduces vi.vector to its version, plus the holder entries that refer to this
+// version. In place of an etag, a holder entry has a number that identifies the version that the
+// group holds (changevector.Fingerprint); entries with any other number are dropped. r is the
+// item's row if it is a counter or time series row, and nil otherwise.
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
 	if len(version) == 0 {
@@ -184,9 +193,11 @@ func (vi *ValidatedItem) validateAttachments() error {
 }
 
 // validateRow checks Item.Row, whose content depends on the kind. For a revision, it also clears
-// the flags that another group may not set. For a removed revision, it converts the scope of the
-// removal to its external form. That scope starts with the change vector of the removed revision,
-// which ends at a zero byte and must not be empty.
+// the flags that another group may not set.
+//
+// For a removed revision, Row is docstore.RemovedRevision.Scope, which describes the revisions that
+// must stay removed, and validateRow converts it to its external form. Its first field is the
+// change vector of the removed revision, which ends at a zero byte and must not be empty.
 func (vi *ValidatedItem) validateRow() (err error) {
 	switch vi.Kind {
 	case Documents:
@@ -256,9 +267,10 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	return vi.validateCounters(&r, ignoreDeletes)
 }
 
-// validateCounters adds the writes in a counter group to vi.writes. Each part of a counter names
-// one write: the last addition of its replica. If ignoreDeletes is true, validateCounters removes
-// the deleted counters from the group.
+// validateCounters adds the writes in a counter group to vi.writes. A counter consists of parts,
+// each of which is one replica's contribution to the value, and each part names one write: the last
+// one that added to the part. If ignoreDeletes is true, validateCounters removes the deleted
+// counters from the counter group.
 func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
 	var group, live countrow.Group
 	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has validated the group

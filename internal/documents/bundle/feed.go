@@ -21,6 +21,8 @@ const (
 	Conflicts // versions of documents in conflict
 	Attachments
 	Counters // groups of a document's counters
+	// TimeSeries is the kind of segments. A segment is a row with consecutive entries of one time
+	// series.
 	TimeSeries
 	DeletedRanges    // deleted ranges of time series
 	RemovedRevisions // revisions removed on request, not by a retention policy

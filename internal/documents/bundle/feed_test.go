@@ -26,8 +26,7 @@ import (
 type feedReader struct {
 	env   *storage.Env
 	store *bundle.Store
-	// the number of versions that addConflict has made, which is the etag in the last one's change
-	// vector
+	// the last etag of the simulated replica B, from which addConflict pretends to receive versions
 	incoming  int
 	position  int64                 // the etag of the last change read
 	read      map[int64]bundle.Kind // all changes read, by etag
@@ -160,8 +159,8 @@ func (f *feedReader) readBatch(t *rapid.T, limit int) {
 	}))
 }
 
-// track updates the set of existing documents. Field 0 of a row is the lower-case ID, followed by a
-// zero byte for conflicts.
+// track updates the set of existing documents, which excludes documents in conflict. Field 0 of a
+// row is the lower-case ID, followed by a zero byte for conflicts.
 func (f *feedReader) track(c *bundle.Change) {
 	id := strings.TrimSuffix(string(c.Row.Field(0)), "\x00")
 	switch c.Kind {

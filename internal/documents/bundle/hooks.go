@@ -7,6 +7,9 @@ import (
 )
 
 // The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
+//
+// A content is the bytes of an attachment. Package blob stores each content once, and counts the
+// references that attachments and revisions have to it.
 
 // OnDocumentDeleted deletes the extensions of a deleted document, whose extension lists were e.
 // Counters and time series get replicated deletes of their own, with etags from stamps. stamps is
@@ -39,9 +42,10 @@ func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Ex
 	return s.counters.DeleteAll(tx, key, stamps.NextStamp)
 }
 
-// OnDocumentRecreated deletes any attachments stored under key. Those of a deleted document are
-// hidden, and must not reappear when it is created again. This package also calls it when it purges
-// a tombstone or restores one from a backup.
+// OnDocumentRecreated deletes any attachments stored under key. A tentative or replicated delete
+// may leave attachments stored but hidden, and they must not reappear when the document is created
+// again. This package also calls OnDocumentRecreated when it purges a tombstone or restores one
+// from a backup.
 func (s *Store) OnDocumentRecreated(tx *storage.WriteTx, key []byte) error {
 	if s.attachments.Count(tx) == 0 {
 		return nil

@@ -4,7 +4,7 @@ const (
 	// ConsumerNameBytesMax limits the name of a change feed consumer, which is used as a tree key.
 	ConsumerNameBytesMax = 1024
 
-	// copyEntriesMax limits the time series entries held in memory during a copy to a few
+	// copyEntriesMax limits the time series entries that CopySeries holds in memory to a few
 	// megabytes.
 	copyEntriesMax = 1 << 16
 )
@@ -15,14 +15,16 @@ const (
 	// Revisions are indexed by their change vector, and the index key must also have space for this
 	// group's entries.
 	ExternalVectorBytesMax = 1536
-	// ExternalEntriesMax limits the entries in the change vector of a counter or time series row,
-	// in which each writing database takes two entries. Merges within the group stay far below
-	// changevector.EntriesMax.
+	// ExternalEntriesMax limits the entries in the change vector of a counter or time series row.
+	// Each database that writes the row takes two entries, so about 500 can write it. The limit is
+	// low enough that a vector stays far below changevector.EntriesMax even after replicas of this
+	// group have merged their versions of the row.
 	ExternalEntriesMax = 1000
 	// externalEtagMax is higher than any real etag, yet low enough that the etags of a vector can
 	// be summed without overflow.
 	externalEtagMax = 1 << 52
-	// holdersMax limits the groups that a vector names as holders. In a longer replication ring, a
-	// change may come back once.
+	// holdersMax limits the groups that a vector names as holders. If groups replicate in a ring
+	// that has more groups than this, a change may be sent once more to a group that already has
+	// it.
 	holdersMax = 8
 )

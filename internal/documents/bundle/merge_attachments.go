@@ -38,8 +38,9 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 	return resolveNames(merged)
 }
 
-// asVersions returns s with changevector.Vector.Version applied to all its change vectors. The same
-// write has different tags in different groups, so vectors are comparable only in that form.
+// withComparableVectors returns s with changevector.Vector.Version applied to all its change
+// vectors. The same write has different tags in different groups, so vectors are comparable only in
+// that form.
 func (s attachmentSet) asVersions() attachmentSet {
 	s.list, s.seen = slices.Clone(s.list), s.seen.Version()
 	for i := range s.list {

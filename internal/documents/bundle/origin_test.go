@@ -65,7 +65,7 @@ type originModel struct {
 	replicas      []*modelReplica
 	writes        []userWrite
 	messages      []modelMessage
-	extensions    int // how often a counter, a time series entry and an attachment were added
+	extensions    int // the number of writes that each added a counter, a time series and an attachment
 }
 
 // Replicas make user writes, and derived writes such as refreshes and changes of extensions, and
@@ -88,6 +88,9 @@ func TestApply_OnlyUserWritesDecideTheBody(t *testing.T) {
 	}
 }
 
+// newOriginModel creates three or four replicas, and puts the document under test on the first.
+// Each replica also gets a document "content" with modelContent attached, because these tests
+// replicate the hashes of attachments but not their bytes.
 func newOriginModel(t *testing.T, seed uint64) *originModel {
 	t.Helper()
 	m := &originModel{t: t, rng: rand.New(rand.NewPCG(seed, 1)), keepConflicts: seed%2 == 1, userDeletes: seed%4 >= 2}
@@ -222,10 +225,10 @@ func (m *originModel) deliver(r *modelReplica, message modelMessage) (changed bo
 	return r.apply(m.t, message.items...)
 }
 
-// check compares the document on r with the current user writes: the ones that r has seen and that
-// no other such write descends from. If conflicts are kept, the versions on r must be exactly those
-// writes. Otherwise r must have one version, that of the latest write. A write that is a delete or
-// has expired is expected as -1.
+// check compares the document on r with the current user writes. A user write is current if r has
+// seen it, and has seen no user write that descends from it. If conflicts are kept, the versions on
+// r must be exactly the current writes. Otherwise r must have one version, which comes from the
+// latest current write. A write that is a delete or has expired is expected as -1.
 func (m *originModel) check(r *modelReplica) {
 	m.t.Helper()
 	current := maps.Clone(r.writes)

@@ -45,7 +45,8 @@ func (s *Store) SetReplicaPosition(tx *storage.WriteTx, replica string, p Positi
 	return tree.Put([]byte(replica), binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(p.Own)), uint64(p.Relayed)))
 }
 
-// HasReceived reports whether this replica has ever received anything from another one.
+// HasReceived reports whether any position has been stored, that is, whether this replica has ever
+// received anything from another replica or from a database outside the group.
 func (s *Store) HasReceived(tx storage.Tx) bool {
 	_, ok := tx.Tree(positionsTree)
 	return ok

@@ -15,13 +15,14 @@ import (
 // settled parts and entries, which the other replica must have had. Any of them that it lacks now
 // was therefore deleted.
 //
-// Counters need a probe because the record that a document's counters were deleted is purged with
-// its tombstone, and a census does not show a returning replica that the document was deleted and
+// A returning replica finds deleted documents in another way, from a list of the other replica's
+// documents (Census). That is not enough for counters: the record that a document's counters were
+// deleted is purged with its tombstone, and the list does not show that a document was deleted and
 // created again.
 //
-// Deleted ranges of time series are kept for a replica however long it is disconnected. They still
-// need a probe, because a replica that returns with older files has lost ranges that it had already
-// acknowledged.
+// Deleted ranges of time series are kept for a replica however long it is disconnected. Time series
+// still need a probe, because a replica that returns with older files has lost ranges that it had
+// already acknowledged.
 type Probe struct {
 	Counters []counter.PartRef          `json:",omitempty"`
 	Segments []seriesstore.SegmentProbe `json:",omitempty"`
@@ -103,8 +104,9 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	return nil
 }
 
-// removeMissingEntries deletes the entries of one probed segment that the other replica lacks. It
-// updates the document's list if the series is then empty, and records a change event.
+// removeMissingEntries deletes the entries of one probed segment that the other replica lacks, and
+// records a change event. If the series is then empty, it updates the document's list of time
+// series.
 func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.SegmentProbe) error {
 	segment, err := openProbeSegment(probe)
 	if err != nil {

@@ -14,7 +14,9 @@ type PurgeCounts struct {
 	RemovedRevisions int
 }
 
-// PurgeLimits holds the etags up to which deletion markers may be purged.
+// PurgeLimits holds the etags up to which deletion markers may be purged. There are two limits
+// because a change feed consumer that is overdue no longer delays the purging of tombstones, but
+// still delays the purging of the other markers.
 type PurgeLimits struct {
 	Tombstones int64 // for tombstones of documents
 	Ranges     int64 // for deleted ranges of time series and records of removed revisions

@@ -69,7 +69,8 @@ func (s *Store) nextReissueBatch(tx storage.Tx, end changevector.Entry, after, l
 	return items, last, nil
 }
 
-// reissue rewrites one row as a write of the current epoch.
+// reissue rewrites one row as a write of the current epoch. end is the last valid write of the
+// ended epoch, as in Fork.
 func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
 	if !item.Kind.isExtensionRow() {
 		if err := s.reissueAttachments(tx, item.ID, end); err != nil {
@@ -91,9 +92,10 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	return s.applyExtensionRow(tx, item)
 }
 
-// reissueAttachments gives a change vector of the current epoch to each attachment of a document
-// that was written after end. With its old vector, a lost version of the document would seem to
-// have seen the attachment and deleted it; see mergeAttachments.
+// reissueAttachments gives a change vector of the current epoch to those attachments of a document
+// that the ended epoch wrote with an etag above end.Etag. A write that was lost in the rollback had
+// the same etag. If an attachment kept its old vector, a lost version of the document would
+// therefore seem to have seen the attachment and deleted it; see mergeAttachments.
 func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	key := foldID(id)
 	var reused []Attachment
@@ -109,7 +111,8 @@ func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevec
 			reused = append(reused, a)
 		}
 	}
-	// Put releases the reference of the row that it replaces, so each new row needs its own.
+	// s.attachments.Put releases the content reference of the row that it replaces, so each new row
+	// needs a reference of its own.
 	if err := s.retainEach(tx, reused); err != nil {
 		return err
 	}

@@ -63,8 +63,9 @@ func (r *replica) putInCollection(t rapid.TB, id, collection string, n int) {
 	})
 }
 
-// Replicas end up with the same revisions, wherever they were written or removed, regardless of
-// reordering and repeats.
+// Replicas end up with the same revisions, wherever they were written or removed, even if the
+// replicated items are delivered out of order or repeatedly. A revision that was removed does not
+// reappear.
 func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	collectionByID := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -127,9 +128,12 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	})
 }
 
-// A removed revision stays removed on every replica, even if older items are delivered again. The
-// record of a removal is purged only once it is settled: the first purge at the end removes
-// nothing, and the second, after AdvanceSettled, removes the records for documents "a" and "b".
+// A removed revision stays removed on every replica, even if older items are delivered again.
+// Document "a" loses one revision explicitly, and document "b" loses its revisions when it is
+// deleted.
+//
+// The record of a removal is purged only once it is settled: the first PurgeTombstones at the end
+// removes no record, and the second, after AdvanceSettled, removes the records for both documents.
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)

@@ -49,8 +49,9 @@ func (r *replica) series(t rapid.TB, id string) map[string][]timeseries.Entry {
 	return all
 }
 
-// drawSeriesChange draws a delete, appends to the series HeartRate, or increments of the series
-// INC:Steps. There are only six timestamps, so that changes often overlap.
+// drawSeriesChange draws one of three changes: a range to delete, entries to append to the series
+// HeartRate, or increments for the series INC:Steps. There are only six timestamps, so that changes
+// often overlap.
 func drawSeriesChange(t *rapid.T, id string) bundle.SeriesChange {
 	change := bundle.SeriesChange{ID: id, Name: rapid.SampledFrom([]string{"HeartRate", "INC:Steps"}).Draw(t, "series")}
 	at := rapid.Custom(func(t *rapid.T) timeseries.Instant {
@@ -75,8 +76,9 @@ func drawSeriesChange(t *rapid.T, id string) bundle.SeriesChange {
 	return change
 }
 
-// Replicas end up with the same time series, regardless of reordering and repeats. The final puts
-// recreate deleted documents, so that hidden series are compared too.
+// Replicas end up with the same time series, even if the replicated items are delivered out of
+// order or repeatedly. The final puts recreate deleted documents, so that hidden series are
+// compared too.
 func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -300,10 +302,10 @@ func TestApply_AdoptsCasingOfSeriesNames(t *testing.T) {
 	}
 }
 
-// In a group, deletion markers are kept until every replica has them, even if this replica no
-// longer needs them. The test counts the deleted range and the counter group that the delete of the
-// document leaves. Nothing is settled here, so both are purged only after the replica has left the
-// group.
+// If a database has other replicas, deletion markers are kept until every replica has them, even if
+// this replica no longer needs them. Deleting the document leaves one deleted range and one row
+// with the deleted counter, which the test counts. Nothing is settled here, so both become
+// purgeable only after setGrouped(false) has declared that there are no other replicas.
 func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
@@ -336,7 +338,8 @@ func (r *replica) setGrouped(grouped bool) {
 }
 
 // Extensions that arrive while a document is in conflict become visible once the conflict is
-// resolved. Only the rows are applied, so the series gets its name in lower case.
+// resolved. The test applies the rows of the extensions without the document's own item, which
+// carries the casing, so the series gets its name in lower case.
 func TestApply_KeepsExtensionsOfDocumentInConflict(t *testing.T) {
 	const id = "users/1"
 	a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")

@@ -214,8 +214,9 @@ func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 	return lists
 }
 
-// Replicas end up with the same counters and counter lists, regardless of reordering and repeats.
-// The final puts recreate deleted documents, so that hidden counters are compared too.
+// Replicas end up with the same counters and counter lists, even if the replicated items are
+// delivered out of order or repeatedly. The final puts recreate deleted documents, so that hidden
+// counters are compared too.
 func TestReplicas_AgreeOnCounters(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -296,9 +297,9 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	}
 }
 
-// A merge is not a write: the counter group's change vector is the merge of both vectors, and the
-// document keeps the vector of its last write. Only a later local write adds an entry for the
-// receiving replica.
+// Applying replicated counters does not count as a write of the receiving replica. There, the
+// counter group and the document get the same change vectors as on the sender. Only a later local
+// write adds an entry for the receiving replica.
 func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]

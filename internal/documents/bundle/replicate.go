@@ -38,7 +38,8 @@ type Item struct {
 	// Row holds data that depends on the kind. For a document it is the JSON array of its time
 	// series names, because their rows store the names only in lower case. For a revision it is the
 	// flags field of the stored row, which includes the extension lists. For a removed revision it
-	// is docstore.RemovedRevision.Scope, and for a receipt it is the write's number and response.
+	// is docstore.RemovedRevision.Scope. For a receipt it is the client's sequence number for the
+	// write (receipt.ID.Number) and the response.
 	Row []byte
 
 	external bool // the item comes from outside the group; see Receive
@@ -46,8 +47,9 @@ type Item struct {
 	sender docstore.Sender
 }
 
-// DropOrigin converts the item for a database that stores no origins. The time by which the item
-// ranks becomes its time, so that both databases choose the same winner of a conflict.
+// DropOrigin converts the item for a database that stores no origins. Conflicts are decided by the
+// time of the origin if there is one, so that time becomes the item's own time, and both databases
+// choose the same winner.
 func (item *Item) DropOrigin() {
 	if !item.Origin.IsZero() {
 		item.Ticks, item.Origin = item.Origin.Ticks, docstore.Origin{}
@@ -211,15 +213,17 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	return out, nil
 }
 
-// HasContent reports whether the content with the given hash is stored.
+// HasContent reports whether the content, that is, the bytes of an attachment, with the given hash
+// is stored.
 func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 	_, ok, err := s.blobs.Get(tx, h)
 	return ok, err
 }
 
-// RetainContents takes a reference to every content that the items need, so that all of them exist
-// until ReleaseContents. This is necessary because one batch may attach, delete and attach the same
-// content again. Attachments whose content is unavailable are returned in missing.
+// RetainContents takes a reference to the content of each attachment in items, so that all these
+// contents stay stored until ReleaseContents. This is necessary because one batch may attach,
+// delete and attach the same content again. Attachments whose content is unavailable are returned
+// in missing.
 func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents ContentLookup) (retained, missing []Attachment, err error) {
 	seen := map[blob.Hash]bool{}
 	for i := range items {
@@ -338,7 +342,7 @@ func (s *Store) applyWithAttachments(
 		return err
 	}
 	// Turning a tombstone into a conflicting version drops the stored attachments. If a conflict is
-	// added, the merged attachments are therefore stored only after Apply.
+	// added, the merged attachments are therefore stored only after docstore.Store.Apply has run.
 	if plan.AddsConflict {
 		in.MergedAttachments = attachment.AppendList(nil, merged)
 	} else if !plan.Deleted {
@@ -359,7 +363,8 @@ func (s *Store) applyWithAttachments(
 	return s.releaseAll(tx, append(local.list, remote.list...))
 }
 
-// retainEach takes one more reference to the content of each attachment.
+// addContentRefs takes one more reference to the content of each attachment. The contents must be
+// stored already.
 func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
 	for _, a := range list {
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {

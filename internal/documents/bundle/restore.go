@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ContentLookup returns the upload that holds the content of an imported or replicated attachment.
-// It returns false if that content was not received.
+// ContentLookup finds the content, that is, the bytes, of an imported or replicated attachment. It
+// returns them as an upload: chunks that have been written to the blob store, but are not yet a
+// blob that can be looked up by its hash. It returns false if that content was not received.
 type ContentLookup func(h blob.Hash) (Content, bool)
 
 // RestoredDocument is a document from another database or a dump, with its attachments.
@@ -83,8 +84,9 @@ func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocumen
 	return err
 }
 
-// retainAvailable takes a reference to the content of each attachment. Attachments whose content is
-// unavailable are returned in missing.
+// addAvailableContentRefs takes a reference to the content of each attachment, and returns these
+// attachments in found. Attachments whose content is neither stored nor found by the ContentLookup
+// are returned in missing.
 func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
@@ -104,8 +106,9 @@ func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents
 	return found, missing, nil
 }
 
-// retain takes a reference to a content that is either stored or uploaded. An upload, which
-// contents finds, is finished and becomes a blob. retain returns false if the content is neither.
+// addContentRef takes a reference to the content with the hash h. If that content is not stored
+// yet, it calls the ContentLookup, which may be nil, and turns the resulting upload into a blob. It
+// returns false if there is no such upload either.
 func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
 	if _, exists, err := s.blobs.Get(tx, h); err != nil || exists {
 		if err != nil {
@@ -130,7 +133,7 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 	return b, err == nil, err
 }
 
-// releaseAll releases one reference to the content of each attachment.
+// releaseContentRefs releases one reference to the content of each attachment.
 func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
 	s.mayHaveGarbage = s.mayHaveGarbage || len(list) > 0
 	for _, a := range list {

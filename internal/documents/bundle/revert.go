@@ -13,7 +13,7 @@ import (
 
 // Revert restores a document's body, attachments and counters from the given revision, in one
 // write. Time series are not reverted, because a revision stores only a summary of them. Reverting
-// to a delete revision deletes the document.
+// to a revision that records a delete (docstore.DeleteRevision) deletes the document.
 //
 // The version that is replaced is saved as a revision, even if revisions are disabled. Revert
 // returns false and writes nothing if the document already matches the revision.
@@ -34,7 +34,8 @@ func (s *Store) Revert(tx *storage.WriteTx, revision docstore.Document) (bool, e
 		if err := s.EnsureRevision(tx, revision.ID, true); err != nil {
 			return false, err
 		}
-		if !equalFolded(doc.Collection, revision.Collection) { // a document cannot change its collection
+		// a put cannot change the collection, so delete the document first
+		if !equalFolded(doc.Collection, revision.Collection) {
 			if _, _, err := s.Delete(tx, revision.ID, docstore.Any()); err != nil {
 				return false, err
 			}

@@ -57,8 +57,9 @@ type SeriesCopy struct {
 	Range                SeriesRange
 }
 
-// CopySeries copies entries into another series of the same kind, overwriting existing ones. A
-// missing source series counts as empty. The errors are the same as for ChangeSeries.
+// CopySeries copies entries into another series, overwriting existing ones. The two series must be
+// both plain or both incremental. A missing source series counts as empty. The errors are the same
+// as for ChangeSeries.
 func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, error) {
 	if _, err := s.requireSeriesDocument(tx, in.ID); err != nil {
 		return SeriesResult{}, err
@@ -104,8 +105,9 @@ func nextCopyBatch(
 	return batch, false, nil
 }
 
-// seriesWrite holds the state of a change to one time series. After the first error, its methods do
-// nothing.
+// seriesWrite holds the state of a change to one time series. The change consists of steps, each of
+// which is one call of delete, append, increment or merge, and ends with finish. After the first
+// error, these methods do nothing.
 type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
@@ -163,8 +165,9 @@ func (w *seriesWrite) delete(r SeriesRange) {
 	w.finishStep(out, err, changes.Delete, r)
 }
 
-// appendChecked appends entries from a client. For a rollup series it first checks that they have
-// the form of rollup entries.
+// appendChecked appends entries from a client. For a rollup series, which holds aggregates of
+// another series, it first checks that each entry has the number of values that such aggregates
+// need.
 func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
 	if w.err == nil && timeseries.IsRollup(w.seriesID.Name) {
 		w.err = timeseries.CheckRolledUp(entries)

@@ -50,8 +50,8 @@ func ifDocumentExists[T any](s *Store, tx storage.Tx, key []byte, items iter.Seq
 	}
 }
 
-// SegmentsSince yields the segments of all time series that were written after the given etag; see
-// seriesstore.Store.Since.
+// SegmentsSince yields the segments, of all time series, that were written after the given etag;
+// see seriesstore.Store.Since. A segment is a row with consecutive entries of one series.
 func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.SegmentInfo, error] {
 	return s.series.Since(tx, after)
 }

@@ -102,9 +102,10 @@ var minutes = rapid.Custom(func(t *rapid.T) timeseries.Instant {
 	return timeseries.Instant(month*30*24*60+rapid.IntRange(0, 40).Draw(t, "minute")) * 60_000
 })
 
-// change applies random deletes, and appends or increments, to one series. It checks that the
-// document is written only if the series is created or removed. Readers see the sums of an
-// incremental series with the tag "TC:INC".
+// change deletes random ranges of one series, and then appends random entries to it or increments
+// them. It checks that the document is written only if the series is created or removed. The model
+// gives the entries of an incremental series the tag "TC:INC", because reads return the sums of
+// such a series with that tag.
 func (m *seriesModel) change(t *rapid.T) {
 	id, name := rapid.SampledFrom(documentIDs).Draw(t, "id"), rapid.SampledFrom(seriesNames).Draw(t, "name")
 	in := bundle.SeriesChange{ID: strings.ToUpper(id), Name: name}
@@ -235,8 +236,8 @@ func (m *seriesModel) copy(t *rapid.T) {
 	}
 }
 
-// check compares the entries, the record and the document's list of each series with the model, and
-// checks the store's consistency.
+// check compares each series with the model: its entries, its summary (seriesstore.Record), and its
+// name in the document's list of time series. It also checks the store's consistency.
 func (m *seriesModel) check(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for _, id := range documentIDs {

@@ -12,8 +12,8 @@ func (s *Store) AttachmentList(tx storage.Tx, key []byte) ([]byte, error) {
 }
 
 // Remains inspects the counters and time series that are stored for a tentatively deleted document.
-// The result is Unsettled if isSettled rejects any of their rows. Otherwise it is DeletePending if
-// a live counter or a time series is left to delete.
+// If isSettled returns false for any of their rows, it sets only r.Unsettled. Otherwise it sets
+// r.DeletePending if a counter or a time series has yet to be deleted.
 func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter) (r docstore.Remains, err error) {
 	for c, err := range s.counters.AllWithDeleted(tx, key) {
 		if err != nil {

@@ -17,9 +17,10 @@ import (
 // documents and extensions read from the change feed, not the pages of the data file.
 
 // PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutVerbatim.
-// Afterwards the document has the attachments in its list, and any stored counters or time series
-// that its lists do not name are deleted. isNew promises that nothing is stored under the ID. If
-// the content of an attachment is unavailable, PutVerbatim returns a *blob.MissingError.
+// Afterwards the document has the attachments that d.Extensions lists, and any stored counters or
+// time series that d.Extensions does not list are deleted. By setting isNew, the caller promises
+// that nothing is stored under the ID. If the content of an attachment is unavailable, PutVerbatim
+// returns a *blob.MissingError.
 func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents ContentLookup, isNew bool) error {
 	if isNew && d.Extensions.Attachments == nil { // the common case
 		return s.Store.PutVerbatim(tx, &d)
@@ -101,7 +102,8 @@ func subtractNames(list, other []byte) (names []string) {
 	return names
 }
 
-// BackupConsumerPrefix is the name prefix of the consumers that represent logical backups.
+// BackupConsumerPrefix is the name prefix of the change feed consumers (see Consumer) that
+// represent logical backups.
 const BackupConsumerPrefix = "backups/"
 
 // DeleteRevisions wraps docstore.Store.DeleteRevisions, and records the removals for the next

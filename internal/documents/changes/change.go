@@ -17,7 +17,8 @@ type Change interface {
 type EventType string
 
 // The event types. The first group is for documents, counters and time series, and the second is
-// for indexes.
+// for indexes. Mixed, IndexRenamed and RollingIndexChanged are listed for completeness; this server
+// never publishes them.
 const (
 	Put       EventType = "Put"
 	Delete    EventType = "Delete"
@@ -25,6 +26,7 @@ const (
 	Increment EventType = "Increment" // an existing counter changed
 	Mixed     EventType = "Mixed"     // a time series had both appends and deletes
 
+	// BatchCompleted reports that a batch of indexing work has changed the index.
 	BatchCompleted EventType = "BatchCompleted"
 	IndexAdded     EventType = "IndexAdded"
 	IndexRemoved   EventType = "IndexRemoved"

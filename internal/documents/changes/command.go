@@ -53,6 +53,8 @@ func lookupCommand(command string) (WatchKind, paramShape, bool) {
 	return lookupExtensionCommand(command)
 }
 
+// lookupExtensionCommand is the part of lookupCommand for the commands that watch counters and time
+// series.
 func lookupExtensionCommand(command string) (WatchKind, paramShape, bool) {
 	switch command {
 	case "watch-counters":

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Hub distributes the changes of one source to all subscriptions that have joined it. The zero
-// value is ready to use. A Hub is safe for concurrent use.
+// Hub distributes published changes, such as the changes of one database, to all subscriptions that
+// have joined it. The zero value is ready to use. A Hub is safe for concurrent use.
 type Hub struct {
 	subscribers atomic.Pointer[[]*Subscription] // copy-on-write; nil if there are none
 	mu          sync.Mutex                      // serializes updates of subscribers

@@ -25,9 +25,9 @@ const (
 	AllOperations
 	SingleOperation
 	AllCounters
-	NamedCounter       // the counter Name of any document
-	CountersOfDocument // any counter of DocumentID
-	CounterOfDocument  // the counter Name of DocumentID
+	NamedCounter       // the counter named by Watch.Name, in any document
+	CountersOfDocument // any counter of the document Watch.DocumentID
+	CounterOfDocument  // the counter named by Watch.Name, in the document Watch.DocumentID
 	AllTimeSeries
 	NamedTimeSeries
 	TimeSeriesOfDocument

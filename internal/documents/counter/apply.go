@@ -65,7 +65,7 @@ type groupMerge struct {
 
 // load loads the group that covers the first counter in list, and returns how many counters at the
 // start of list that group covers. If the document has no group yet, that is all of them. document
-// is the lower-case ID followed by a zero byte, and list is sorted by key.
+// is the lower-case ID followed by a zero byte, and list is sorted by lower-case name.
 func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
@@ -78,7 +78,7 @@ func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	}
 	w.firstName = bytes.Clone(row.Field(countrow.FieldFirst))
 	w.old = version{etag: rowEtag(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
-	next := append(slices.Concat(document, w.firstName), 0) // the smallest key after this group's
+	next := append(slices.Concat(document, w.firstName), 0) // the smallest row key after this group's
 	for row, err := range m.store.groups.Ascend(m.tx, "", next) {
 		if err != nil {
 			return 0, err
@@ -155,8 +155,8 @@ func (m *groupMerge) addOutcome(before, after entry) {
 	}
 }
 
-// put stores entries as one group, or as several if they are too large for one. firstName is the
-// lowest name that they cover. Each group gets its own etag.
+// put stores encodedCounters as one group, or as several if they are too large for one. firstName
+// is the lowest name that they cover. Each group gets its own etag.
 func (m *groupMerge) put(firstName, entries []byte) error {
 	g := countrow.Group{Entries: entries}
 	if len(entries) > groupBytesMax {
@@ -182,9 +182,10 @@ func (m *groupMerge) put(firstName, entries []byte) error {
 	return w.putGroup(m.store, m.tx, firstName, w.version, entries)
 }
 
-// mergeCounters merges two versions of a counter, and returns its name and parts. If only one
-// version includes the other, the casing of its name wins, because the counter may have been
-// recreated. Otherwise the name that sorts first wins, so that all replicas agree.
+// mergeCounters merges two versions of a counter, and returns its name and parts. If one version is
+// strictly newer, that is, it has all additions and deletes of the other and more, the casing of
+// its name wins, because the counter may have been recreated. Otherwise the name that sorts first
+// wins, so that all replicas agree.
 func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts) {
 	merged := a.Merge(b)
 	aIncludesB, bIncludesA := slices.Equal(merged, a), slices.Equal(merged, b)
@@ -223,8 +224,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 	}
 }
 
-// loadNextGroup reads the first group of w.document at or after the key from, and sets w.firstName
-// and w.old from it. It returns the group's counters, or nil if there is no such group.
+// loadNextGroup reads the first group of w.document whose row key is not less than from, and sets
+// w.firstName and w.old from it. It returns the group's counters, or nil if there is no such group.
 func (s *Store) loadNextGroup(tx storage.Tx, w *groupWrite, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {
 		if err != nil || !bytes.Equal(row.Field(countrow.FieldDocument), w.document) {
@@ -254,9 +255,9 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	return ok, err
 }
 
-// PurgeDeleted removes the deleted counters of the document with the given lower-case ID. It does
-// nothing if any counter is live, which happens only if the document's delete had not seen that
-// counter.
+// PurgeDeleted removes the deleted counters of a deleted document, given its lower-case ID. It does
+// nothing if any counter is live, which happens only if the delete of the document had not seen
+// that counter.
 func (s *Store) PurgeDeleted(tx *storage.WriteTx, document []byte) error {
 	if has, err := s.Has(tx, document); err != nil || !has {
 		return err

@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestStore_MatchesMap compares the counters of several documents with a map. It uses enough
-// counters to fill several groups.
+// TestStore_MatchesMap compares the counters of several documents with a map. One document ID is a
+// prefix of the others, so that their rows are neighbors in the table. The counter names are padded
+// to up to about 180 bytes, so that the counters fill several groups.
 func TestStore_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newReplica(t, "A-x")
@@ -148,9 +149,10 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.close(t)
 }
 
-// Invalid names and invalid parts are rejected before anything is written. The names are empty, not
-// UTF-8, and too long. The merges have no parts, a part whose First is after its Last, a delete
-// after the last addition, and parts that are not sorted.
+// Invalid names and invalid parts are rejected before anything is written. The first three
+// operations have an empty name, a name that is not UTF-8, and a name that is too long. The four
+// merges have, in turn, no parts, a part whose First is above its Last, a part whose Removed is
+// above its Last, and parts that are not sorted.
 func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	wantRejected := func(op counter.Op) {

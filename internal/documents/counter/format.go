@@ -27,6 +27,7 @@ func newGroupsTable() *table.Table {
 }
 
 // CopyParts returns the tables that storage.Copy needs to copy the store into another environment.
+// A storage.Part is a unit of that copy, and is unrelated to the parts of a counter.
 func CopyParts() []storage.Part { return []storage.Part{newGroupsTable().Part()} }
 
 // fold appends the lower-case form in which names are compared and sorted. It is the same as for

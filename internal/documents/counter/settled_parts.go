@@ -42,8 +42,8 @@ func (s *Store) SettledParts(
 			return nil, nil, err
 		}
 		// If the group's vector is settled, so is every part in it. Parts that were imported or
-		// received from other databases can count as settled only in this way, because settled has
-		// no entries for their replicas.
+		// received from other databases can count as settled only in this way, because the vector
+		// of settled writes has no entries for their replicas.
 		order := changevector.Compare(vector.Local(), settled)
 		allSettled := order == changevector.Before || order == changevector.Equal
 		id := bytes.Clone(bytes.TrimSuffix(document, []byte{0}))
@@ -58,8 +58,8 @@ func (s *Store) SettledParts(
 	return refs, nil, nil
 }
 
-// isSettled reports whether settled includes the last addition of p, and therefore all its
-// additions.
+// isSettled reports whether the given vector of settled writes includes the last addition of p, and
+// therefore all its additions.
 func isSettled(p countrow.Part, settled changevector.Vector) bool {
 	return slices.ContainsFunc(settled, func(e changevector.Entry) bool {
 		return p.Last <= e.Etag && p.Copy == e.Tag+"-"+e.DatabaseID

@@ -19,7 +19,7 @@ import (
 type Store struct {
 	// replicaID is the ID that was passed to New. Decoding reuses this string for equal IDs.
 	replicaID string
-	writerID  func() string // returns the ID under which additions are recorded; see SetWriter
+	writerID  func() string // returns the ID under which additions are recorded; see SetReplicaIDFunc
 	groups    *table.Table
 	scratch   groupWrite // reused by the single writer
 }
@@ -31,8 +31,9 @@ func New(replicaID string) *Store {
 	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroupsTable()}
 }
 
-// SetWriter sets the function that returns the replica ID under which Do records additions. It is
-// for a replica whose ID can change. The caller must call it before the first write.
+// SetReplicaIDFunc sets the function that returns the replica ID under which Do records additions.
+// It is for a replica whose ID can change. The caller must call SetReplicaIDFunc before the first
+// write.
 func (s *Store) SetWriter(id func() string) { s.writerID = id }
 
 // OpKind is the kind of an operation on a counter.
@@ -135,19 +136,20 @@ func truncateName(name string) string {
 }
 
 // groupWrite holds one counter and its group while they are read or changed. It copies everything
-// that it reads from pages, because the first write to the transaction invalidates them. group
-// holds the encoded counters of the group, position is the place of this counter among them, and
-// parts is its decoded state.
+// that it reads from pages, because the first write to the transaction invalidates them.
 type groupWrite struct {
 	document  []byte  // the lower-case ID, followed by a zero byte
 	key       []byte  // the lower-case counter name
 	firstName []byte  // the lowest name that the group covers
 	old       version // the group's version before the change; its etag is 0 for a new group
 	version   version // the group's current version
-	group     countrow.Group
-	position  countrow.Position
-	name      string // the stored name, or the name in the operation for a new counter
-	parts     Parts
+	// group holds the encoded counters of the whole group.
+	group countrow.Group
+	// position is the place of this counter in group.Entries.
+	position countrow.Position
+	name     string // the stored name, or the name in the operation for a new counter
+	// parts is the decoded state of this counter.
+	parts Parts
 	// buffer for the encoded countrow.FieldCounters
 	field []byte
 }
@@ -220,8 +222,8 @@ func (w *groupWrite) isChangedBy(op Op) bool {
 	return true
 }
 
-// stamp gives the group its new version: the next etag, and the old change vector merged with the
-// vector of this write.
+// assignVersion gives the group its new version: the next etag, and the old change vector merged
+// with the vector of this write.
 func (w *groupWrite) stamp(stamp Stamp) error {
 	etag, vector, err := stamp()
 	if err != nil {
@@ -233,8 +235,8 @@ func (w *groupWrite) stamp(stamp Stamp) error {
 }
 
 // apply applies op to the loaded counter, in memory. An addition is recorded under replicaID with
-// the etag of w.version, so the caller must call stamp first. A Put is a delete followed by an
-// addition.
+// the etag of w.version, so the caller must call assignVersion first. A Put is a delete followed by
+// an addition.
 func (w *groupWrite) apply(replicaID string, op Op) {
 	if op.Kind != Merge && !w.parts.Live() {
 		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one

@@ -52,7 +52,7 @@ const (
 	ApplyMerged
 )
 
-// verbApply identifies a write by Apply.
+// verbApply is the write.verb of Apply, and also of the writes that repair epochs and etags.
 const verbApply = "Apply"
 
 // Apply stores in, unless this replica already has it. settled is this replica's settled vector,
@@ -73,8 +73,9 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case decision.addsConflict:
 		return w.applyAsConflict(in)
 	case decision.result == ApplyStored:
-		// Store the merged vector. If two replicas each received a version from another group (see
-		// changevector.CompareStates), other replicas may never make this merge.
+		// decision.vector is for an external version, or for when two replicas each received a
+		// version from another group (see changevector.CompareStates). In the second case, other
+		// replicas may never merge the vectors, so isMerged has this row sent to them.
 		if decision.vector != nil {
 			vector, w.isMerged = decision.vector, !in.External
 		}
@@ -164,8 +165,7 @@ type applyDecision struct {
 	vector        changevector.Vector // the merged change vector; sometimes set for ApplyStored too
 }
 
-// decide compares the incoming version with the local state and decides what to do. It writes
-// nothing.
+// decide compares the incoming version with the local state, and decides without writing anything.
 func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decision applyDecision) {
 	if w.err != nil {
 		return decision
@@ -241,7 +241,7 @@ func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision a
 	return decision
 }
 
-// Contains reports whether known includes every entry of v that counts this group's changes.
+// Contains reports whether the vector known includes v.Local(), the entries made in this group.
 func Contains(known, v changevector.Vector) bool {
 	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
@@ -336,8 +336,7 @@ func highestClusterTxIndex(v changevector.Vector) (index int64) {
 	return index
 }
 
-// hiLoMaxIssued returns the highest number that a HiLo document has issued, or 0 for any other
-// document.
+// hiLoMaxIssued returns the highest number that a HiLo document has issued; 0 for other documents.
 func hiLoMaxIssued(id string, body jsondoc.Doc) int64 {
 	if body == nil || !IsHiLo(id) {
 		return 0

@@ -110,10 +110,10 @@ func (s *Store) FindOutdated(
 	return outdated, nil
 }
 
-// isRecreated reports whether remote is the change vector of a new document, given that the other
-// replica once had the version local: a later version of the same document would descend from
-// local. It reports false if known, this replica's known vector, includes remote, because the other
-// replica would then not send its document to replace the deleted local one.
+// isRecreated reports whether the other replica's document, which has remoteVector, is a new one.
+// That replica once had localVector, so a later version of the same document would descend from
+// that vector. The result is false if this replica's known vector includes remoteVector, because
+// the other replica would then not send its document to replace the deleted local one.
 func isRecreated(local changevector.Vector, remote string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(remote)
 	if err != nil || Contains(known, vector) {

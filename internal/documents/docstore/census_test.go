@@ -54,10 +54,14 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	})
 }
 
-// Each replica's index writes its own output, so another replica may lack an output document or
-// have a concurrent version of it. A census must not delete such a document, because the index
-// would not write it again until the documents that it was computed from change. The ordinary
-// document orders/1, which the other replica also lacks, is outdated.
+// FindOutdated returns the documents that a census deletes. It must skip index output, the
+// documents that an index writes. Each replica's index writes its own output, so another replica
+// may lack an output document or have a concurrent version of it. If a census deleted such a
+// document, the index would not write it again until the documents that it was computed from
+// change.
+//
+// The test treats all local writes as settled. The ordinary document orders/1, which the other
+// replica also lacks, is therefore outdated.
 func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -11,8 +11,7 @@ import (
 )
 
 // Check verifies all documents, tombstones, revisions and conflicts, and yields an error for each
-// inconsistency. It continues after each error. Package storage checks the underlying trees,
-// sections and pages.
+// inconsistency. It continues after each error. Package storage checks the underlying structures.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield, counted: map[string]counts{}, dictionaryUses: map[uint32]uint64{}}

@@ -18,7 +18,7 @@ import (
 //
 // Every node applies such a write independently. The write adds no entry for the node to the change
 // vector, and has the time of the transaction. It is therefore identical on all replicas, and
-// causes no conflict when they replicate it. For the exception, see Store.stampsClusterTx.
+// causes no conflict when they replicate it. For the exception, see Store.addsEntryToClusterTx.
 type ClusterTx struct {
 	Index int64     // the transaction's index in the Raft log
 	ID    string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
@@ -40,12 +40,12 @@ const (
 )
 
 // ClusterTxsUpTo returns the change vector that covers a database's cluster-wide transactions up to
-// and including index. id is their ClusterTx.ID.
+// and including the given Raft index. id is their ClusterTx.ID.
 func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrderEtag(index), id)
 }
 
-// lastOrderEtag returns the highest etag that OrderTag can have in the transaction at index.
+// lastOrderEtag returns the highest etag of OrderTag in the transaction with this Raft index.
 func lastOrderEtag(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
 // appendClusterTxVector appends the change vector of a write in clusterTx. previous is the vector
@@ -62,10 +62,10 @@ func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, e
 	return append(dst, v.String()...), nil
 }
 
-// stampsClusterTx reports whether cluster-wide writes also get this replica's entry in their change
-// vectors. The only replica of a database with external replication adds it: if its Raft log is
-// rolled back with its files, indexes are reused, and only the epoch in that entry shows other
-// databases that a write is new (docs/adr/0106).
+// addsEntryToClusterTx reports whether cluster-wide writes also get this replica's entry in their
+// change vectors. They do if it is the sole replica and replicates externally. Its Raft log may be
+// rolled back with its files, so that Raft indexes are reused. Only the epoch in that entry then
+// shows other databases that a write is new (docs/adr/0106).
 func (s *Store) stampsClusterTx() bool {
 	return s.external.Load() && !s.grouped.Load()
 }
@@ -83,7 +83,8 @@ func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
 	applied := previous.Etag(ClusterTxTag, clusterTx.ID)
-	// Without other replicas, a later index from another group belongs to a rolled-back Raft log.
+	// A transaction of this cluster has ForeignRaftTag if it came back through another group. A
+	// sole replica ignores such an entry, which may be from before a rollback of its Raft log.
 	if !s.stampsClusterTx() {
 		applied = max(applied, previous.Etag(changevector.ForeignRaftTag, clusterTx.ID))
 	}
@@ -140,9 +141,9 @@ func (w *write) saveOverwrittenVersion() {
 	}
 }
 
-// LastClusterTx returns the index of the last cluster-wide transaction that the store has applied.
-// It returns 0 if there is none, or if its ClusterTx.ID is not id: the files then came from another
-// database, whose indexes are meaningless here.
+// LastClusterTx returns the Raft index of the last cluster-wide transaction that the store has
+// applied. It returns 0 if there is none, or if its ClusterTx.ID is not id: the files then came
+// from another database, whose Raft indexes are meaningless here.
 func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {

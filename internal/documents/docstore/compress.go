@@ -27,8 +27,7 @@ func (s *Store) TakeSession(tx *storage.WriteTx) *compression.Session {
 	return session
 }
 
-// compressionSession returns the compression session of the write's transaction, starting one if
-// necessary.
+// compressionSession returns the compression session of w.tx, starting one if necessary.
 func (w *write) compressionSession() *compression.Session {
 	s := w.store
 	if s.session == nil || s.sessionTx != w.tx {
@@ -42,7 +41,7 @@ func (w *write) compressionSession() *compression.Session {
 
 // storedBody is a body in its stored form.
 type storedBody struct {
-	bytes         []byte // the plain body, or the contents of w.compressed
+	bytes         []byte // the plain body, or the contents of the buffer write.compressed
 	useDictionary bool   // compression with a dictionary was requested
 	dictionary    uint32 // the dictionary ID; 0 for none
 	savedBytes    int64
@@ -90,8 +89,7 @@ func (w *write) releaseDictionary(dictionary uint32) {
 	}
 }
 
-// inspectBody returns the dictionary that a stored body needs, and the bytes that compression has
-// saved.
+// inspectBody returns the dictionary that a stored body needs, and the bytes saved by compression.
 func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) {
 	if !zdict.IsCompressed(field) {
 		return 0, 0, nil

@@ -33,7 +33,8 @@ func newCompressedFixture(t rapid.TB) *fixture {
 				return err
 			}
 		}
-		tree, err := tx.WriteTree("samples") // training ignores a transaction that changes nothing
+		// a dummy write, because training ignores a transaction that changes nothing
+		tree, err := tx.WriteTree("samples")
 		if err != nil {
 			return err
 		}
@@ -252,7 +253,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	})
 	clear(o.texts)
 	o.Era = 2
-	o.train() // the orders that train writes use the second dictionary, which therefore stays
+	o.train() // this call writes new orders with the second dictionary, so that dictionary is not removed
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{2, 3}) {
 		t.Errorf("dictionaries = %d after deleting all documents that use the first, want [2 3]", ids)
 	}

@@ -26,8 +26,8 @@ const verbConflict = "AddConflict"
 // to the conflict.
 type Version = docrow.Version
 
-// AddConflict adds a conflicting version from another replica. It uses the version's Data, which
-// must not point into a page, its ChangeVector and LastModified, and for a delete its Collection.
+// AddConflict adds a conflicting version from another replica. It uses v.Data, which must not point
+// into a page, v.ChangeVector, v.LastModified, v.Flags, v.Origin, and for a delete v.Collection.
 // The extensions are replicated separately. When a conflict starts, the local document or tombstone
 // also becomes a version, with a new etag so that readers of the change feed notice.
 //
@@ -100,8 +100,7 @@ type versionRelation struct {
 	inheritsLists bool     // a replaced version carried the document's extension lists, which the new one inherits
 }
 
-// compareVersions compares a change vector with the local document, tombstone or conflicting
-// versions.
+// compareVersions compares incoming with the local document, tombstone or conflicting versions.
 func (w *write) compareVersions(incoming changevector.Vector) (rel versionRelation) {
 	if w.err != nil {
 		return rel
@@ -146,8 +145,8 @@ type versionRow struct {
 	origin     Origin
 }
 
-// moveToConflicts turns the local document or tombstone into a conflicting version. It records two
-// departures (see departures.go): from the collection, and from all documents, whose key is {0}.
+// moveToConflicts turns the local document or tombstone into a conflicting version. It records
+// departures from the collection and from the set of all documents, which has the empty name.
 func (w *write) moveToConflicts() {
 	if w.err != nil || !w.exists && !w.wasDeleted {
 		return
@@ -248,8 +247,8 @@ func (w *write) loadVersions() error {
 	return nil
 }
 
-// resolveConflict removes the conflicting versions that the write replaces. It saves each that is
-// not a delete as a revision, unless conflict revisions are disabled or the write is verbatim.
+// resolveConflict removes the conflicting versions that the write replaces. It saves all but the
+// deletes as revisions, unless conflict revisions are disabled or the write restores a backup.
 func (w *write) resolveConflict() {
 	if w.err != nil || !w.conflicted {
 		return
@@ -305,8 +304,7 @@ func (w *write) versionExtensions(v *Version) Extensions {
 	return w.extensions
 }
 
-// saveVersion saves a conflicting version as a revision, unless that revision exists or was
-// removed.
+// saveVersion saves a conflicting version as a revision, unless it was already saved or removed.
 func (w *write) saveVersion(v *Version) {
 	if w.isSavedOrRemoved([]byte(v.ChangeVector), timeToTicks(v.LastModified)) {
 		return

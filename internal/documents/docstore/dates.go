@@ -14,8 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Schedule identifies a metadata property that holds a time, and the action that is due at that
-// time.
+// Schedule identifies a metadata property that holds a time, and the action that is due then.
 type Schedule uint8
 
 // The schedules.
@@ -24,8 +23,7 @@ const (
 	Refresh                    // @refresh: the document is written again, without the property
 )
 
-// schedules has the metadata property of each schedule, and the tree that indexes documents by that
-// time.
+// schedules has each schedule's metadata property, and the tree that lists documents by that time.
 var schedules = [...]struct{ key, tree string }{
 	Expiration: {"@expires", "expirations"},
 	Refresh:    {"@refresh", "refreshes"},
@@ -37,8 +35,7 @@ type dates [len(schedules)]uint64
 
 func encodeDate(at time.Time) uint64 { return uint64(timeToTicks(at)) ^ 1<<63 }
 
-// readDate parses value into d.dates if key is the property of a schedule. It treats null as
-// absent.
+// readDate parses value into d.dates if property belongs to a schedule. It treats null as absent.
 func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
 	for i := range schedules {
 		if string(key) != schedules[i].key || value.IsNull() {
@@ -140,9 +137,9 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 	return count, first, c.Err()
 }
 
-// RemoveScheduleDate removes the property of a schedule from a document's metadata, with an
-// automatic put, and returns the stored document. The bool is false if the document or the property
-// does not exist.
+// RemoveScheduleDate removes the property of a schedule from a document's metadata, as a write by
+// the server (Put.Automatic), and returns the stored document. The bool is false if the document or
+// the property does not exist.
 func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {

@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TrackDates indexes the documents of an older store in batches, and gives them no new etags. Every
-// second document expires, each a day earlier than the one before, so Due must yield them in the
-// reverse order of their IDs.
+// A store that an earlier release wrote has documents whose expiration dates are missing from the
+// tree that Store.Due reads. TrackDates adds them in batches, and gives the documents no new etags.
+//
+// Every second document expires, each a day earlier than the one before, so Due must yield them in
+// the reverse order of their IDs.
 func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

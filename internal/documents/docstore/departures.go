@@ -30,9 +30,9 @@ type RemovedDocument struct {
 }
 
 // RemovedDocuments yields the documents that left a collection after afterEtag, in etag order. With
-// an empty collection name, it yields those that were deleted or went into conflict. A document
-// that has returned since may be included, with an etag below its current one. The sequence ends at
-// the first error.
+// an empty collection name, it yields the documents that were deleted or went into conflict. A
+// document that has returned since may be included, with an etag below its current one. The
+// sequence ends at the first error.
 func (s *Store) RemovedDocuments(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[RemovedDocument, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(RemovedDocument, error) bool) {}

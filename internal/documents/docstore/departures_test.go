@@ -14,11 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// follower tracks the documents of a collection using only InCollection and RemovedDocuments. The
-// collection "" means all documents.
+// collectionReader tracks the documents of a collection using only Store.InCollection and
+// Store.RemovedDocuments. The collection "" means all documents, which it reads with Store.Since.
 type follower struct {
 	collection               string
-	writtenEtag, removedEtag int64 // the etags up to which it has read
+	writtenEtag, removedEtag int64 // the etags up to which it has read the written and the removed documents
 	ids                      map[string]bool
 }
 
@@ -43,7 +43,9 @@ func (f *follower) catchUp(t *rapid.T, store *docstore.Store, tx storage.Tx) {
 	}
 }
 
-// A document that moves back and forth leaves only one departure in each collection.
+// A departure records that a document has left a collection without leaving a tombstone there (see
+// departures.go). A document that moves back and forth between two collections has only one
+// departure from each.
 func TestRemovedDocuments_KeepsOnlyLastDeparture(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -10,9 +10,9 @@
 // time series are stored elsewhere, behind ExtensionStore; a document row only lists them.
 //
 // On disk (docs/format/document.md), the core consists of two tables, documents and tombstones, and
-// two small trees: one with the counts of each collection, and one with the last etag and the
-// database's change vector. Every write updates them together, so counts and statistics never need
-// a scan. Bodies may be compressed (compress.go), which is invisible to callers.
+// two small trees: one with the counts of each collection, and the store tree, with the last etag
+// and the database's change vector. Every write updates them together, so counts and statistics
+// never need a scan. Bodies may be compressed (compress.go), which is invisible to callers.
 //
 // Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
 // with the higher rank wins (rank.go). A write that is not a user's change of the body ranks as the
@@ -20,6 +20,15 @@
 // tentative: it may still lose, so the extensions stay stored at first (tentative.go). A write is
 // known if this replica has received it, and settled if every replica has (replica_vectors.go). If
 // the database has other replicas, a tombstone can be purged only once it is settled (purge.go).
+//
+// The comments use these terms:
+//   - The group is the database's replicas in one cluster. A replica's peers are the other
+//     replicas, and the databases outside the group with which it replicates.
+//   - A collection key is a lower-case collection name and a zero byte. Ticks are units of 100 ns.
+//   - The input document is the one that a write is about to store (write.input).
+//   - A departure records that a document left a collection without a tombstone (departures.go).
+//   - A delete revision records a delete, and a conflict revision preserves a conflicting version.
+//     A removal record replicates the explicit removal of a revision (removal_record.go).
 //
 // Every method runs in the transaction that it is given. The package takes no locks and starts no
 // goroutines. Any number of goroutines may read, each with its own transaction. Writing methods

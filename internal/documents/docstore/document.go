@@ -98,8 +98,7 @@ func checkLengths(tableName string, row *table.Row) error {
 	return nil
 }
 
-// reuseOrCopyString returns b as a string. If b equals knownID, it returns that string without
-// allocating.
+// reuseOrCopyString returns b as a string, reusing knownID to avoid an allocation if it equals b.
 func reuseOrCopyString(knownID string, b []byte) string {
 	if knownID == string(b) {
 		return knownID

@@ -24,7 +24,7 @@ type Epoch struct {
 type epochs struct {
 	next        atomic.Pointer[Epoch] // the epoch of the next write
 	current     atomic.Pointer[Epoch] // the epoch of the last write
-	applyPolicy func()                // sets next before the first write; nil if there is no policy
+	applyPolicy func()                // runs the function of SetEpochPolicy once; nil if there is none
 }
 
 func (e *epochs) resume(id string) {
@@ -73,8 +73,9 @@ func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
 	})
 }
 
-// LastWriter returns the tag and the ID under which this replica has last written. The ID changes
-// when an epoch begins, so a caller that combines it with an etag must read the etag first.
+// LastWriter returns the node tag and the ID under which this replica has last written. The ID
+// changes when an epoch begins, so a caller that combines it with an etag must read the etag first.
+// Otherwise it could pair the old ID with an etag of the new epoch.
 func (s *Store) LastWriter() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
 
 // WriterID returns the ID that the next write has in change vectors. It is for callers that are
@@ -87,14 +88,14 @@ func (s *Store) NextEtag(tx storage.Tx) (int64, error) {
 	return st.etag + 1, err
 }
 
-// stateForWrite reads the state, and raises its last etag to the After of the next write's epoch.
+// stateForWrite reads the state, with its etag raised to at least Epoch.After of the next write.
 func (s *Store) stateForWrite(tx storage.Tx) (state, error) {
 	st, err := readState(tx)
 	st.etag = max(st.etag, s.epochs.forWrite().After)
 	return st, err
 }
 
-// WrittenVector returns the last etag of each epoch of this replica in these files.
+// WrittenVector returns the last etag of each of this replica's epochs, as this store records it.
 func (s *Store) WrittenVector(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil || st.etag == 0 {
@@ -128,11 +129,11 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 	return slices.DeleteFunc(slices.Clone(v), isOwn), nil
 }
 
-// EndEpoch cuts off the epoch end.DatabaseID after end.Etag, and starts next. The store then no
-// longer claims the later etags, so it accepts the writes that other replicas have under them. In
-// the same transaction, the caller must reissue the rows that have such etags; see Reissue.
+// EndEpoch cuts off the epoch end.DatabaseID after end.Etag, and starts nextEpoch. The store then
+// no longer claims the later etags, so it accepts the writes that other replicas have under them.
+// In the same transaction, the caller must reissue the rows that have such etags; see Reissue.
 func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch) error {
-	s.epochs.forWrite() // Run the policy now, so that it cannot replace next later.
+	s.epochs.forWrite() // Run the epoch policy now, so that it cannot replace nextEpoch later.
 	s.epochs.next.Store(&next)
 	w := s.startWrite(tx, verbApply, Any())
 	written, err := changevector.Parse(string(w.state.vector))
@@ -147,8 +148,8 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch
 	return w.finish()
 }
 
-// Reissue stores a document or its tombstone again as a write of the current epoch, without the
-// writes after end in its change vector. Its time and content do not change.
+// Reissue stores a document or its tombstone again as a write of the current epoch. Its change
+// vector loses the writes that EndEpoch has cut off at end. Its time and content do not change.
 func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	w := s.startWrite(tx, verbApply, Any())
 	w.setID(id)
@@ -170,7 +171,7 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	return w.finishApply(w.wasDeleted)
 }
 
-// truncateVector returns v without the writes after end.
+// truncateVector returns v without the writes that the epoch end.DatabaseID made after end.Etag.
 func truncateVector(v changevector.Vector, end changevector.Entry) changevector.Vector {
 	return slices.DeleteFunc(v.Lower(end), func(e changevector.Entry) bool { return e.Etag == 0 })
 }

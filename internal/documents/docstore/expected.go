@@ -5,8 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Expected is the precondition of a write, for optimistic concurrency. The zero value matches
-// anything.
+// Expected is a write's precondition, for optimistic concurrency. The zero value matches anything.
 type Expected struct {
 	kind   expectation
 	vector string

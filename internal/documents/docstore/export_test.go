@@ -13,10 +13,11 @@ import (
 // Fold returns s in the form in which IDs are compared.
 func Fold(s string) string { return string(appendFolded(nil, s)) }
 
-// NextHiLoSize returns the size of the range for a request.
+// NextHiLoSize returns the size of the next HiLo range for a request.
 var NextHiLoSize = nextHiLoSize
 
-// A range that lasts between HiLoGrowThreshold and HiLoShrinkThreshold keeps its size.
+// If a client uses up a HiLo range in a time between HiLoGrowThreshold and HiLoShrinkThreshold, its
+// next range has the same size.
 const (
 	HiLoGrowThreshold   = hiLoGrowThreshold
 	HiLoShrinkThreshold = hiLoShrinkThreshold
@@ -34,8 +35,9 @@ var (
 	TicksToTime = ticksToTime
 )
 
-// UntrackDates empties the schedule trees and clears the HasSchedule flags, which are in the first
-// byte of the flags field. That leaves the store as an older release would have written it.
+// UntrackDates empties the trees that list documents by their @expires and @refresh dates, and
+// clears the HasSchedule flags, which are in the first byte of the flags field. That leaves the
+// store as an older release would have written it.
 func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 	var dated [][][]byte
 	for row, err := range s.documents.Ascend(tx, "", nil) {

@@ -29,8 +29,8 @@ type ExtensionStore interface {
 	// extensions can be removed with it.
 	OnTombstonePurged(tx *storage.WriteTx, key []byte) error
 	// OnRevisionAdded is called when a revision is made of a document that has at least one
-	// extension list in e. It returns the lists to store in the revision's metadata, and the number
-	// of etags after the revision's own that the retained extensions take.
+	// extension list in e. It returns the lists to store in the revision's metadata, and how many
+	// etags, after the revision's own, to reserve for the extensions that the revision preserves.
 	OnRevisionAdded(tx *storage.WriteTx, key []byte, e Extensions) (kept Extensions, etags int64, err error)
 	// OnRevisionRemoved is called when a revision is removed. e is the value that OnRevisionAdded
 	// returned for it.
@@ -56,7 +56,7 @@ func (w *write) deleteExtensions() {
 		return
 	}
 	var stamps Stamper = w
-	if w.verb == verbApply { // new deletes would also remove changes that the remote delete has not seen
+	if w.verb == verbApply { // deleting counters and series here would remove changes that the sender never saw
 		stamps = nil
 	}
 	w.err = w.store.extensionStore.OnDocumentDeleted(w.tx, w.key, w.extensions, stamps)
@@ -75,8 +75,8 @@ func (w *write) loadExistingExtensions() {
 	}
 }
 
-// retainExtensions retains the extensions in e for a revision, and returns the lists that the
-// revision stores.
+// retainExtensions has the extension store preserve the extensions in e for a revision, such as by
+// keeping attachment contents stored. It returns the lists that the revision stores.
 func (w *write) retainExtensions(e Extensions) Extensions {
 	if w.err != nil || w.store.extensionStore == nil || e.Flags() == 0 {
 		return e
@@ -87,7 +87,7 @@ func (w *write) retainExtensions(e Extensions) Extensions {
 	return kept
 }
 
-// releaseExtensions releases the extensions that a revision retained.
+// releaseExtensions undoes retainExtensions for a revision that is removed.
 func (w *write) releaseExtensions(e Extensions) {
 	if w.err == nil && w.store.extensionStore != nil && e.Flags() != 0 {
 		w.err = w.store.extensionStore.OnRevisionRemoved(w.tx, e)

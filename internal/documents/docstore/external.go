@@ -14,10 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// This file handles versions from databases outside the group (docs/adr/0101).
+// This file handles versions from databases outside the group (docs/adr/0101). The version of a
+// change vector is its writes, in a form that is the same in every group (Vector.Version).
 
 // SetExternal sets whether the database replicates with databases outside its group. Writes then
-// keep the records that those databases need, as they do for other replicas.
+// leave what replication needs, such as removal records, as they do for other replicas.
 func (s *Store) SetExternal(external bool) { s.external.Store(external) }
 
 // hasPeers reports whether other replicas or external databases receive this store's writes and
@@ -93,7 +94,7 @@ func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector chang
 	return isSettled
 }
 
-// includesWrites reports whether known includes all writes in v, whichever group made them.
+// includesWrites reports whether the vector known has all writes in v, whichever group made them.
 func includesWrites(known, v changevector.Vector) bool {
 	order := changevector.CompareVersions(v, known)
 	return order == changevector.Before || order == changevector.Equal

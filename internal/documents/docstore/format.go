@@ -64,10 +64,10 @@ const (
 	offCompressedName = 41
 )
 
-// The store tree holds the store's own state. The key "decision" has the index (8 bytes) and the ID
-// of the last applied cluster-wide transaction. The key "forgotten" has the etag (8 bytes) up to
-// which tombstones may have been purged. dates.go, hilo.go, purge.go and replica_vectors.go declare
-// further keys. The key "state" has this record:
+// The store tree holds the store's own state. The key "decision" has the Raft index (8 bytes) and
+// the ID of the last applied cluster-wide transaction. The key "forgotten" has the etag (8 bytes)
+// up to which tombstones may have been purged. dates.go, hilo.go, purge.go and replica_vectors.go
+// declare further keys. The key "state" has this record:
 //
 //	off  bytes  content
 //	  0      1  version, 1
@@ -91,7 +91,7 @@ var stateKeyBytes = [...]byte{'s', 't', 'a', 't', 'e'}
 //   - revisionCountsTree maps a lower-case document ID to its number of revisions.
 //   - revisionCollectionsTree maps a lower-case collection name to the number and the total size of
 //     its revisions.
-//   - deleteRevisionsTree maps the etag of each delete revision to the first field of its row.
+//   - deleteRevisionsTree maps the etag of each delete revision to the rowKeyPrefix of its ID.
 const (
 	revisionCountsTree      = "revision-counts"
 	revisionCollectionsTree = "revision-collections"

@@ -20,8 +20,7 @@ const HiLoCollection = "@hilo"
 // hiLoPrefix precedes the HiLoRequest.Tag in the ID of a HiLo document.
 const hiLoPrefix = "Raven/Hilo/"
 
-// hiLoMaxProperty is the only property of a HiLo document that the store uses. Other properties are
-// preserved.
+// hiLoMaxProperty is the only property of a HiLo document that the store reads or changes.
 const hiLoMaxProperty = "Max"
 
 // A range that a client used up in less than hiLoGrowThreshold was too small: such frequent
@@ -49,8 +48,7 @@ type HiLoRange struct {
 	At time.Time
 }
 
-// HiLoAllocator issues ranges of numbers to clients, and records them in the HiLo documents of a
-// Store.
+// HiLoAllocator issues ranges of numbers to clients, and records them in a Store's HiLo documents.
 type HiLoAllocator struct{ store *Store }
 
 // HiLo returns the store's allocator of HiLo ranges.
@@ -121,9 +119,9 @@ func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) e
 	return err
 }
 
-// floor returns the number that the next range must start above, regardless of the HiLo document.
-// Another replica can lower the document's Max, but this replica must not repeat its own numbers.
-// Deleting the document restarts the numbering.
+// lowerBound returns the number that the next range must start above, whatever the HiLo document
+// says. A write from another replica can lower its Max, but this replica must not repeat its own
+// numbers. Deleting the document restarts the numbering, so the bound is then 0.
 func (a HiLoAllocator) floor(tx storage.Tx, h hiLoDocument) (int64, error) {
 	replicated, err := a.isReplicated(tx)
 	if err != nil || !replicated || !h.exists {

@@ -100,8 +100,9 @@ func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 	}
 }
 
-// The ID of the HiLo document ends with a slash here. It must not be completed like other such IDs,
-// or each request would create a new document and start at 1 again.
+// The ID of the HiLo document ends with a slash here. Put normally appends a number to such an ID.
+// That must not happen to this one, or each request would create a new document and start at 1
+// again.
 func TestNextHiLo_AcceptsTagsWithSeparators(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -151,6 +152,8 @@ func TestReturnHiLo_IgnoresRepeatedRequest(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
 }
 
+// A range cannot be returned if the Max in the HiLo document was stored by an ordinary put, as an
+// import does, and not by this store's allocator.
 func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -158,15 +161,16 @@ func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 	f.returnHiLo("users", 1, 32)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
 
-	// An import shows that another database has issued the same numbers.
+	// Simulate the import of a HiLo document from another database that has issued the same
+	// numbers. The range 33 to 64 can then no longer be returned.
 	f.mustPut("Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
 	f.returnHiLo("users", 40, 64)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
 }
 
-// A database that is replicated takes no range back, and ignores a lowered Max. It counts as
-// replicated if it is in a group, replicates with an external database, or knows writes of another
-// node ("former group").
+// A database that is replicated accepts no returned range, and ignores a lowered Max. It counts as
+// replicated if it is in a group, replicates with an external database, or has received writes from
+// another node ("former group").
 func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 	for name, replicate := range map[string]func(*fixture){
 		"group":    func(f *fixture) { f.store.SetGrouped(true) },
@@ -181,7 +185,7 @@ func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 			defer f.checkAndClose()
 			replicate(f)
 			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
-			f.returnHiLo("users", 1, 32) // The client may have got these numbers from another node.
+			f.returnHiLo("users", 1, 32) // ignored, because the client may have got these numbers from another node
 			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
 
 			// Simulate a node of an earlier build that accepts a returned range, and so lowers Max.

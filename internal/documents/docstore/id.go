@@ -67,8 +67,8 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 	return append(dst, tag...)
 }
 
-// UnusedID returns an unused ID with the given prefix: the one that Put would generate if skip
-// other etags were assigned first, or else the next free one.
+// UnusedID returns an unused ID with the given prefix: the one that Put would generate after
+// another skippedEtags etags were assigned, or else the next free one.
 func (s *Store) UnusedID(tx storage.Tx, prefix string, skip int) (string, error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {

@@ -7,9 +7,8 @@ import (
 )
 
 // DeleteOutput deletes a document that an index has written, and reports whether it did. The
-// tombstone is not replicated, because each replica's index deletes its own output. A document that
-// a user has written is deleted too, but only if it is in collection, the index's output
-// collection.
+// tombstone is not replicated, because each replica's index deletes its own output. A user's
+// document is deleted too, but only if it is in outputCollection, to which the index writes.
 func (s *Store) DeleteOutput(tx *storage.WriteTx, id, collection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	switch {

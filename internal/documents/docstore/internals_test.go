@@ -21,6 +21,8 @@ func newBareStore(now func() time.Time) *docstore.Store {
 	return docstore.New(docstore.Options{NodeTag: "A", DatabaseID: databaseID, Now: now, Rand: rand.New(rand.NewPCG(1, 2))})
 }
 
+// Fold converts to lower case with Unicode's simple case mapping (UnicodeData.txt). It does not use
+// the full case mapping, which can depend on the context and turn one character into several.
 func TestFold(t *testing.T) {
 	check := func(in, want string) {
 		t.Helper()

@@ -72,14 +72,15 @@ func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
 	if got, want := string(d.AppendMetadataOnly(nil)), `{"@metadata":{`+server+`}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	// scripts and indexes compare collection names, so they see "@empty"
+	// AppendMetadataWithCollection is for scripts and indexes. They compare collection names, so a
+	// document without a collection gets the name "@empty".
 	if got, want := string(d.AppendMetadataWithCollection(nil)), `{"@metadata":{`+server+`,"@collection":"@empty"}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
-// Client-owned metadata comes back in its original order, and putting back a document that was read
-// changes nothing.
+// Client-owned metadata comes back in its original order. A put of the JSON that was just read
+// leaves that JSON the same, except for the change vector.
 func TestAppendJSON_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

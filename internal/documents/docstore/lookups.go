@@ -29,7 +29,7 @@ func (s *Store) Lookups(tx storage.Tx) *Lookups {
 	return l
 }
 
-// Find looks up at most LookupsMax documents, replacing the previous results. It retains ids.
+// Find looks up at most LookupsMax documents, replacing earlier results. It does not copy ids.
 func (l *Lookups) Find(ids []string) {
 	l.ids, l.keys = ids, l.keys[:0]
 	for i, id := range ids {
@@ -52,7 +52,7 @@ func (l *Lookups) Get(i int) (Document, bool, error) {
 
 // Release returns l to the pool. The caller must not use it afterwards.
 func (l *Lookups) Release() {
-	clear(l.keys[:cap(l.keys)]) // IDs may be confidential
+	clear(l.keys[:cap(l.keys)]) // IDs may be confidential, and all databases share the pool
 	l.store, l.tx, l.ids = nil, nil, nil
 	lookupsPool.Put(l)
 }

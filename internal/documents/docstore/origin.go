@@ -79,9 +79,9 @@ func mergeVectorTexts(a, b string) string {
 }
 
 // localOrigin returns the change vector to look up in the known or settled vector, to decide
-// whether a missing document was deleted after a version. That is the vector of the version's
-// origin o, if it was written in this group, and else the version's own. Otherwise a derived
-// version from a replica that missed the delete would look new, and bring the document back.
+// whether a delete came after a version. That is o.Vector if the version's origin o was written in
+// this group, and else the version's own vector. Without the origin, a derived version from a
+// replica that missed the delete would look new, and bring the missing document back.
 func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 	origin, err := changevector.Parse(o.Vector)
 	if err != nil || len(origin) == 0 || origin.HasExternalTag() {
@@ -158,7 +158,7 @@ func (w *write) clusterTxOrigin() Origin {
 	return Origin{Vector: vector.String(), Ticks: timeToTicks(w.at)}
 }
 
-// ordinaryWrites returns a stored change vector without this cluster's transactions.
+// ordinaryWrites parses a change vector, and omits this cluster's cluster-wide transactions.
 func ordinaryWrites(text string) changevector.Vector {
 	v, _ := changevector.Parse(text)
 	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == ClusterTxTag || e.Tag == OrderTag })

@@ -23,7 +23,7 @@ type deletionMarker struct {
 	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
 	rowBytes           int64 // the row size of a tombstone
-	deletePending      bool  // not purged yet: its tentative delete (tentative.go) is completed first
+	deletePending      bool  // its tentative delete must be completed now; a later call purges it
 }
 
 // HasPurgeable reports whether PurgeTombstones would remove anything.

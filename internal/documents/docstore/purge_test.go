@@ -8,12 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Departures are purged collection by collection, so a newer one may be purged before an older one.
-// A reader at an etag before any purged departure must still see the collection as changed.
+// A departure records that a document has left a collection without leaving a tombstone there (see
+// departures.go). Departures are purged collection by collection, so a newer one may be purged
+// before an older one. The store remembers the etag up to which it may have purged
+// (Store.PurgedEtag), and CollectionChanged must report true for any earlier etag.
 //
-// Here the first purge removes only the departure from A (etag 6), which sorts first. The second
-// removes the departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at
-// etag 4 has missed a departure.
+// The arguments of purge are the highest etag to purge and a limit on the number of removals. The
+// first call removes only the departure from A (etag 6), which sorts first. The second removes the
+// departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at etag 4 has
+// missed a departure.
 func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

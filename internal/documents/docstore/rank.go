@@ -22,8 +22,8 @@ type rank struct {
 	collection []byte
 	ticks      int64 // the time of the version itself
 
-	derived  bool // the version has a stored origin, so origin is not the version itself
-	obsolete bool // derived is true, and the other version's change vector includes origin
+	derived  bool // the version is not a user's write itself, and stores the Origin that it derives from
+	obsolete bool // the version is derived from a write that the other version's change vector includes
 }
 
 // newRank returns the rank of a version, without the fields that depend on the other version.
@@ -39,8 +39,7 @@ func newRank(in *Incoming, collectionKey []byte) rank {
 	}
 }
 
-// completeRanks sets the fields of the ranks of two concurrent versions that depend on both change
-// vectors.
+// completeRanks sets the fields that depend on the change vectors of both concurrent versions.
 func (s *Store) completeRanks(a, b *rank, vectorA, vectorB changevector.Vector) {
 	a.clusterTx, b.clusterTx = s.clusterTxRanks(vectorA, vectorB)
 	a.obsolete = a.derived && a.isOriginIn(vectorB)

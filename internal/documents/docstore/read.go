@@ -193,7 +193,7 @@ func takeWhileInCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Se
 // collectionKey returns the lower-case collection name, followed by a zero byte.
 func collectionKey(name string) []byte { return append(appendFolded(nil, name), 0) }
 
-// etagKey appends an etag in the encoding that indexes use. It treats a negative etag as 0.
+// etagKey appends an etag in the encoding of table keys. It treats a negative etag as 0.
 func etagKey(dst []byte, etag int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(max(0, etag)))
 }

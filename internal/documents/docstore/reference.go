@@ -28,8 +28,8 @@ func ParseReference(text string) Reference {
 	return Reference{Path: text}
 }
 
-// ID returns the ID that a value refers to, or "" if there is none. A number is accepted only as
-// part of an ID.
+// ID returns the ID that a value refers to, or "" if there is none. A number is accepted only if r
+// has a prefix or a suffix to put around it.
 func (r *Reference) ID(v jsondoc.Value) string {
 	id := v.Str()
 	if v.Kind() == jsondoc.Number && r.prefix+r.suffix != "" {

@@ -22,7 +22,7 @@ import (
 // policy. However, if the policy limits their number, a replica that never received the explicitly
 // removed revision has kept an older one, which the removing replica had dropped to make space. The
 // record therefore also holds the time of the removing replica's oldest revision, and the versions
-// that this replica knew. Revisions of those versions from before that time are removed too.
+// that the removing replica knew. Earlier revisions of those versions are removed too.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -35,7 +35,7 @@ type RemovedRevision struct {
 // removalScope describes the revisions that must not come back. docrow/format.go has its encoding.
 type removalScope struct {
 	revisionVector []byte // the change vector of the explicitly removed revision
-	beforeTicks    int64  // older revisions are removed too, if known includes their version
+	beforeTicks    int64  // revisions before this time are removed too, if the field known has their writes
 	known          changevector.Vector
 }
 
@@ -217,8 +217,7 @@ func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	}, nil
 }
 
-// CountRemovedRevisions counts the removal records written after the given etag, without reading
-// them.
+// CountRemovedRevisions counts the removal records after the given etag, without reading them.
 func (s *Store) CountRemovedRevisions(tx storage.Tx, after int64) (int64, error) {
 	return s.removalRecords.CountFrom(tx, etagIndex, uint64(after)+1)
 }

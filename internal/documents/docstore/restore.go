@@ -58,7 +58,7 @@ func (w *write) restoredAt() (time.Time, bool) {
 	return w.restore.At, !w.restore.At.IsZero()
 }
 
-// IsStored reports whether putting in would change nothing: the document exists, was last modified
+// IsStored reports whether Put(tx, in) would change nothing: the document exists, was last modified
 // at in.Restore.At, and is identical except for its extensions. For a document in conflict, one
 // matching version is enough. If in.SkipUnchanged is true, the time of a document is ignored.
 func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
@@ -114,8 +114,8 @@ type RestoredRevision struct {
 const verbRestore = "RestoreRevision"
 
 // RestoreRevision stores a revision after the document's existing ones, unless it is already
-// stored. If the revision matches the document's current version, it gets the document's change
-// vector, like any revision of that version.
+// stored. If an imported revision matches the document's current version, it gets the document's
+// change vector, like any revision of that version.
 //
 // After an *InvalidIDError, *InvalidDocumentError or InvalidRevisionVector, nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {

@@ -12,9 +12,9 @@ import (
 // when it loses against a later one. The bodies are identical. The flags and extension lists are
 // merged, so that all replicas end up with the same single revision.
 
-// mergeRevision merges the stored revision into in: the union of the flags, and of each extension
-// list the one that is greater in byte order, so that all replicas agree. same is true if in adds
-// nothing. Otherwise the caller must replace the stored revision, whose key is replacedKey.
+// mergeRevision merges the stored revision into incoming. It unites the flags, and takes each
+// extension list from the side where it sorts higher, so that all replicas agree. same is true if
+// incoming adds nothing. Otherwise the caller must replace the stored row, at replacedKey.
 func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
@@ -33,8 +33,8 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte,
 			*list.given = bytes.Clone(*list.stored)
 		}
 	}
-	// Late makes replication send the merged revision even to replicas that already know the writes
-	// in its change vector.
+	// The flag docrow.Late makes replication send the merged revision even to replicas that already
+	// know the writes in its change vector.
 	in.Flags = merged | docrow.Late
 	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }

@@ -24,9 +24,9 @@ type RevisionPolicy struct {
 }
 
 // RevisionPolicies holds the revision policies of a database. Default applies to collections
-// without their own policy; if it is nil, they keep no revisions. Default never applies to
-// bookkeeping collections, or to HiLo documents, which change constantly and have no useful
-// history.
+// without their own policy; if it is nil, they keep no revisions. Default never applies to the
+// collections in which tasks store their state (IsBookkeeping), or to HiLo documents, which change
+// constantly and have no useful history.
 type RevisionPolicies struct {
 	Default     *RevisionPolicy
 	Collections map[string]RevisionPolicy // by lower-case name

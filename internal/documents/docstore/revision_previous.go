@@ -41,7 +41,7 @@ func (w *write) savePreviousRevision(force bool) {
 	w.newFlags |= HasRevisions
 }
 
-// readOldBody reads the body of the stored document if load has not.
+// readOldBody reads the body of the stored document, unless write.load has already read it.
 func (w *write) readOldBody() {
 	if len(w.oldBody) > 0 {
 		return
@@ -108,8 +108,8 @@ func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
 	return !saved, err
 }
 
-// EnsureRevision saves the current version of a document as a revision if its next write would. If
-// force is true, it acts like a put with SaveBefore. It is for callers that change an extension and
+// EnsureRevision saves the current version of a document as a revision if its next write would save
+// it, or regardless of the policy if force is true. It is for callers that change an extension and
 // then always write the document. It does nothing if the document does not exist.
 func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error {
 	if !force && (s.restoring || s.revisionPolicies.Load() == nil) { // the common case

@@ -78,8 +78,9 @@ func (m *revisionMachine) hasRevision(d modelVersion) bool {
 	return len(list) > 0 && list[len(list)-1].vector == d.vector
 }
 
-// purge removes the revisions that the policy does not keep. It is the naive reference
-// implementation.
+// purge removes the revisions that the policy does not keep, oldest first. It is the naive
+// reference implementation. If the policy limits only the age, the newest revision stays however
+// old it is.
 func (m *revisionMachine) purge(id string) {
 	p := m.policy
 	if p.Keep == nil && p.KeepAge == 0 {
@@ -171,6 +172,9 @@ func (m *revisionMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx, id s
 	m.recordWrite(d)
 }
 
+// saveRevision calls Store.SaveRevision, which saves the current version regardless of the policy.
+// If the document lacks the flag HasRevisions, the store writes it again to set that flag. The
+// model represents this as a write under a temporary policy that keeps all revisions.
 func (m *revisionMachine) saveRevision(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := m.documents[id]
 	got, saved, err := m.store.SaveRevision(tx, id)

@@ -44,9 +44,9 @@ func (w *write) planRevision() {
 	}
 }
 
-// hasEarlierRevisions reports whether a recreated document has revisions from before its delete.
-// Without peers, it always reports false. With peers, the document would get the HasRevisions flag
-// anyway as soon as one of those revisions was replicated again.
+// hasEarlierRevisions reports whether a recreated document gets the HasRevisions flag for revisions
+// from before its delete. It does so only if the replica has peers, because the document would then
+// get the flag anyway as soon as one of those revisions was replicated again.
 func (w *write) hasEarlierRevisions() bool {
 	if w.exists || w.err != nil || !w.store.hasPeers() {
 		return false
@@ -85,8 +85,7 @@ func (w *write) planDeleteRevision() {
 	}
 }
 
-// putDeleteRevision saves a delete revision, or removes all revisions if the policy has
-// PurgeOnDelete.
+// putDeleteRevision saves a delete revision, or removes all revisions if PurgeOnDelete is set.
 func (w *write) putDeleteRevision() {
 	switch {
 	case w.err != nil || w.policy == nil && !w.hadRevisions:

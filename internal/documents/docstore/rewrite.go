@@ -26,7 +26,8 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	w.requireDocument("")
 	w.changeListsOnly(func(*Extensions) {})
 	if w.err == nil {
-		w.isMerged = docrow.HasAnyFlag(w.oldFlagsField, docrow.Late) // stays Late: peers may lack the earlier merge
+		// Keep the flag docrow.Late, because peers may still lack the merged version that it marks.
+		w.isMerged = docrow.HasAnyFlag(w.oldFlagsField, docrow.Late)
 		flags, _, _ := docrow.DecodeFlags(w.oldFlagsField)
 		w.newFlags |= flags &^ HasExtensions // an ordinary write would clear some of these flags
 		change(w)
@@ -38,8 +39,7 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	return w.finishPut()
 }
 
-// stampRewrite assigns the write a new etag, and keeps the document's change vector, time and
-// origin.
+// stampRewrite assigns a new etag, and keeps the document's change vector, time and origin.
 func (w *write) stampRewrite() {
 	if w.err != nil {
 		return

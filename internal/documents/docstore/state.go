@@ -9,7 +9,7 @@ import (
 // state is the store's own persistent state.
 type state struct {
 	etag   int64  // the last etag assigned
-	vector []byte // the change vector of the database: the writes made in these files; points into a page
+	vector []byte // the database's change vector: the writes made in this store's files; points into a page
 }
 
 // isNew reports whether the store has never been written.

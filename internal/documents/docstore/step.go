@@ -68,7 +68,7 @@ func (s *Step) InSystemCollection() bool {
 	return len(key) > 0 && key[0] == '@' && !s.InCollection(docrow.EmptyCollection)
 }
 
-// IsBookkeeping reports whether the row is in a bookkeeping collection.
+// IsBookkeeping reports whether the row is in a collection in which tasks store their state.
 func (s *Step) IsBookkeeping() bool { return isBookkeepingKey(s.field(fieldCollectionKey)) }
 
 func (s *Step) field(i int) []byte {

@@ -75,8 +75,8 @@ func New(o Options) *Store {
 	return s
 }
 
-// BeginCommand marks the start of a group of writes that other replicas must apply atomically
-// (docrow.BeginsCommand).
+// BeginCommand marks the start of a command: a series of writes, such as one client's batch, that
+// other replicas must apply atomically (docrow.BeginsCommand).
 func (s *Store) BeginCommand() { s.atCommandStart = s.hasPeers() }
 
 // takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for

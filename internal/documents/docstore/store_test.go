@@ -198,6 +198,9 @@ func localVector(etag string) string { return "A:" + etag + "-" + databaseID }
 
 const userJSON = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
 
+// Put completes an ID that ends in the separator, a slash by default, with the etag and the node
+// tag. It replaces an empty ID with a GUID.
+//
 // Each case gives the ID of a put, and a regular expression for the ID of the stored document.
 // Every put takes the next etag, whether or not its ID uses it.
 func TestPut_CompletesIDs(t *testing.T) {

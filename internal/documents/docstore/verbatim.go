@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Restoring a logical backup fills a store that has no other writers. Unlike an import, it writes
-// verbatim: it keeps change vectors and flags regardless of what is stored, and no policy creates
-// or removes revisions. Only the etags are new.
+// Restoring a logical backup, which holds documents instead of pages, fills a store that has no
+// other writers. Unlike an import, it writes verbatim: it keeps change vectors and flags regardless
+// of what is stored, and no policy creates or removes revisions. Only the etags are new.
 
 // verbVerbatim identifies a verbatim write.
 const verbVerbatim = "Restore"

@@ -154,7 +154,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 	etagBefore := w.state.etag
 	w.savePreviousRevision(true)
 	if saved = w.state.etag > etagBefore; saved {
-		if w.store.hasPeers() { // do as the other replicas do when the revision reaches them
+		if w.store.hasPeers() { // enforce the policy, as other replicas do when they receive the revision
 			w.at = s.now()
 			w.purgeAfterMerge()
 		}

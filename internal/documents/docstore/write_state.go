@@ -9,21 +9,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// write holds the state of one write in progress; verb is its kind, on which some steps branch. Its
-// buffers are reused, so a warm store allocates little. It copies everything that it reads from
-// pages, because the first change to the transaction invalidates them.
+// write holds the state of one write in progress. Its buffers are reused, so later writes allocate
+// little. It copies all that it reads from pages, which the first change to tx invalidates.
 type write struct {
 	store     *Store
 	tx        *storage.WriteTx
 	verb      string
 	expected  Expected
 	clusterTx ClusterTx      // zero for an ordinary write
-	restore   RestoreOptions // for an import; merges and index output also set its revision options
+	restore   RestoreOptions // options of an import; other writes also set its HasRevisions or SkipRevision
 	err       error          // the first error; all later steps do nothing
 
 	id    string // as given, generated, or already stored
 	input inputDocument
-	state state // the store's state; after stamp, its etag is this write's
+	state state // the store's state; once write.stamp has run, its etag is this write's
 	at    time.Time
 
 	newFlags   Flags
@@ -46,7 +45,7 @@ type write struct {
 	// extensions have already changed.
 	previousSnapshot *Extensions
 	hadRevisions     bool          // the deleted document had revisions
-	recordsRemovals  bool          // leave a removal record for each removed revision; not in routine purges
+	recordsRemovals  bool          // leave a removal record for each removed revision; for explicit removals
 	removalScope     *removalScope // computed when the first revision is removed; nil before that
 	oldTicks         [8]byte       // the time of the stored document
 	oldEtag          int64         // the etag of the stored document
@@ -99,7 +98,9 @@ func (b *buffers) truncate() {
 	}
 }
 
-// startWrite resets the store's reusable write and returns it.
+// startWrite resets the store's reusable write and returns it. verb labels the kind of write. Some
+// steps compare it with constants such as verbApply, and a *ConflictError shows "Put" or "Delete".
+// Any other label has no effect.
 func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write {
 	w := &s.scratch
 	w.reset()

@@ -261,8 +261,8 @@ func (w *write) putRow() {
 }
 
 // clearTombstone removes the tombstone of a document that is created again or goes into conflict.
-// It notifies the extension store of a local write without attachments, and records a departure if
-// the document is created in another collection.
+// If a local write leaves the document without attachments, it calls OnDocumentRecreated. It
+// records a departure if the document is created in another collection.
 func (w *write) clearTombstone() {
 	if w.err == nil && w.wasDeleted {
 		_, w.err = w.store.tombstones.Delete(w.tx, w.key)

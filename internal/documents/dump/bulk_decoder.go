@@ -15,8 +15,8 @@ type bulkDecoder struct {
 }
 
 // consume consumes an action line and the document in the next line. It returns them combined in
-// the form of an Elasticsearch search hit, which the converter understands. The actions delete,
-// which has no document, and update are bad items.
+// the form of an Elasticsearch search hit, which foreign.Elastic converts. The actions "delete" and
+// "update" cannot be imported, and are bad items. No document follows a "delete".
 func (d *bulkDecoder) consume(keep bool) ([]byte, error) {
 	line, err := d.linesDecoder.consume(true)
 	if err != nil {

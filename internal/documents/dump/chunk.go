@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Chunk is a piece of an attachment's content, stored as one item of kind Attachments. The chunks
-// of one content are consecutive.
+// Chunk is a piece of a content, stored as one item of kind Attachments. A content is the bytes of
+// an attachment, which documents refer to by their hash. The chunks of one content are consecutive.
 type Chunk struct {
 	Hash string // hash of the whole content, as documents refer to it; not computed by this package
 	Size int64  // size of the whole content, in bytes
@@ -34,8 +34,8 @@ func (e *ChunkError) Error() string { return fmt.Sprintf("attachment %s: %s", qu
 func (e *ChunkError) Kind() fault.Kind { return fault.Invalid }
 
 // AddAttachment adds an attachment of size bytes, read from content. If content fails or has a
-// different length, the error is sticky, so that a dump with a partial attachment cannot be
-// mistaken for a complete one.
+// different length, all later writes and Close return the error too, so that a dump with a partial
+// attachment cannot be mistaken for a complete one.
 func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error {
 	if w.chunk == nil {
 		w.chunk = make([]byte, ChunkBytes)

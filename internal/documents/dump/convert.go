@@ -96,10 +96,11 @@ type formatHints struct {
 	active        bool
 	pathGiven     bool // the user has set ReadOptions.Path
 	documentCount int64
-	firstShape    foreign.Shape // shape of the first document
-	hasMongoID    bool          // the first document has _id, so any later one may reveal a MongoDB export
-	maybeDoubled  bool          // the backslashes so far may have been doubled by PostgreSQL's COPY
-	notDoubled    bool          // some backslashes cannot have come from COPY
+	// what is suspicious about the first document, such as that it wraps a list of documents
+	firstShape   foreign.Shape
+	hasMongoID   bool // the first document has _id, so any later one may reveal a MongoDB export
+	maybeDoubled bool // the backslashes so far may have been doubled by PostgreSQL's COPY
+	notDoubled   bool // some backslashes cannot have come from COPY
 }
 
 // observe inspects one parsed document. Inspection ends at a document with @metadata, after
@@ -134,8 +135,9 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 	}
 }
 
-// observeBadItem inspects the error of a bad item. A file that is a single object may be too large
-// to parse, so that observe never sees its shape.
+// observeBadItem inspects the error of a bad item. A file that is a single object around a list of
+// documents may be too large to parse, so that observe never sees it. observeBadItem then suggests
+// the option Path.
 func (h *formatHints) observeBadItem(item *Item, err error) {
 	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && h.active && !h.pathGiven {
 		h.firstShape.Finding = foreign.Finding{
@@ -145,8 +147,9 @@ func (h *formatHints) observeBadItem(item *Item, err error) {
 	}
 }
 
-// warnings appends the hints to list. items is the number of items read so far: unless the first
-// document's shape is a certain sign, it is reported only if that document is the only one.
+// warnings appends the hints to list. items is the number of items read so far. The hint about the
+// first document is added only if that document is the only item, or if h.firstShape.Certain is
+// set, because a list inside one of several documents is ordinary data.
 func (h *formatHints) warnings(list []string, items int64) []string {
 	var log foreign.Log
 	if h.firstShape.What != "" && (h.firstShape.Certain || items == 1) {

@@ -25,7 +25,7 @@ type csvDecoder struct {
 	// root is the tree of the fields that the columns fill.
 	root      fieldNode
 	columns   []*column // nil until the header has been read
-	footerOff int64     // offset at which the rows end and a footer begins; 0 if there is no footer
+	footerOff int64     // offset of a last row of totals, from which all text is skipped; 0 if there is none
 
 	row row // the current row
 	// json is the JSON text of the current row.
@@ -35,8 +35,9 @@ type csvDecoder struct {
 }
 
 func newCSVDecoder(t *window, opts *ReadOptions) *csvDecoder {
-	// Both origins are read alike, because findLayout detects from the rows whether the file is in
-	// the text format or the CSV format of PostgreSQL's COPY.
+	// A CSV file with the origin PostgreSQLCopy is read like one with the origin PostgreSQL,
+	// because findLayout detects from the rows whether the file is in the text format or the CSV
+	// format of PostgreSQL's COPY.
 	if opts.Origin == PostgreSQLCopy {
 		opts.Origin = PostgreSQL
 	}

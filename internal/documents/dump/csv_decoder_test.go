@@ -105,6 +105,9 @@ func TestTable_InfersTypePerColumn(t *testing.T) {
 		`{"@metadata":{"@id":"1","@collection":"A"},"a":"01"} {"@metadata":{"@id":"2","@collection":"A"},"a":2}`, "set the column's type to text")
 }
 
+// Decimal commas are detected only in files that are separated by semicolons. In the last file,
+// column a reveals the decimal comma for column b too. Its report must have "," as Table.Decimal,
+// and two notes, one for each of these columns.
 func TestTable_DecimalCommas(t *testing.T) {
 	wantColumn(t, ";", "3,50|1.500|1.234.567,8|2", options{}, "3.50|1500|1234567.8|2", "")
 	wantColumn(t, ";", "1.500|2", options{}, "1.500|2", `"1.500" in line 2 was read with a decimal point`)
@@ -215,7 +218,8 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 	wantDocuments("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
 	// Report.Columns includes an unnamed column between others, because callers refer to columns by
-	// number.
+	// number. It omits the empty column at the end. The report must therefore have three columns,
+	// and no notes.
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
 		t.Errorf("unexpected layout or columns %+v, or unexpected notes %q", report.Columns, report.Notes)
 	}
@@ -344,6 +348,9 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
+// A GUID in braces is not read as a PostgreSQL array, even though the booleans t and f suggest that
+// PostgreSQL wrote the file. The backslashes of a Windows path are not read as escapes of COPY,
+// even though the file has COPY's \N.
 func TestTable_KeepsValuesThatResemblePostgreSQL(t *testing.T) {
 	const guid = "{3F2504E0-4F89-11D3-9A0C-0305E82C3301}"
 	wantTable(t, "a,b\n"+guid+",t\n,f\n", options{}, `{"a":"`+guid+`","b":true} {"b":false}`, "")

@@ -38,8 +38,8 @@ type column struct {
 // readHeader consumes the header and returns the columns. If findLayout has decided that there is
 // no header, it only counts the cells of the first row, and leaves the row unconsumed.
 //
-// A file with a byte order mark is assumed to be written for a spreadsheet, and so to have escaped
-// formulas.
+// A file with a byte order mark is assumed to be written for a spreadsheet, so a text in it that
+// looks like a formula may have an apostrophe in front (see isEscapedFormula).
 func (d *csvDecoder) readHeader() ([]*column, error) {
 	if !d.skipBlank() {
 		return nil, &truncation{"the header"}

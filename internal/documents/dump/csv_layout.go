@@ -16,7 +16,9 @@ type tableLayout struct {
 	firstRowLooksLikeData bool   // the row that would be the header looks like data
 	width                 int    // number of cells in the header
 
-	exact           bool // the file is a Rookery export with all columns; see csv_exact.go
+	// the header starts with @id and @collection, as in a Rookery export with all columns; see
+	// csv_exact.go
+	exact           bool
 	quotedHeader    bool // every header cell is quoted
 	quotesStrings   bool // every string is quoted too, so the quoting shows each cell's type
 	quotesAll       bool // every cell is quoted, so the quoting shows nothing

@@ -120,9 +120,10 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 			described.Reason = "the file gives each cell its own type"
 		}
 	case described.Type == AutoType && stats.lateTypes == 1<<Text:
-		// The sample had no values, and all later ones became strings. Report the column as text,
-		// so that no change is suggested: if the user set the type to text, the only effect would
-		// be that the cell null becomes a string.
+		// The sample had no values, and all later cells became strings. Report the type as Text,
+		// like described.Suggested, so that the report suggests no change. Setting the type to text
+		// would gain nothing: its only effect would be that a cell with the word null becomes a
+		// string.
 		described.Type = Text
 	case described.Type == AutoType && stats.kinds&^noValue != 0:
 		described.Reason = "its first rows are empty"
@@ -318,7 +319,8 @@ func suggestDateOrder(k cell.Kinds) string {
 }
 
 // strayCellsWarning returns a warning about a column of numbers or booleans that became text
-// because of a few other cells, or "".
+// because of stray cells of another kind, such as "n/a". It returns "" if there are no such cells,
+// or if they are more than half of the cells with a value.
 func strayCellsWarning(stats *columnStats) string {
 	for _, class := range []struct {
 		kinds cell.Kinds

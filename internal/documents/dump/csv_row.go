@@ -43,11 +43,13 @@ func (s *rowScanner) scan(b []byte) (n int, done bool) {
 
 // row is a CSV row, split into cells.
 type row struct {
-	line    int64
-	off     int      // offset of the row in the sample, if it comes from one
-	cells   [][]byte // each cell points into decoded or into the row's text
-	quoted  []bool   // whether each cell was quoted; in COPY's text format, the literal result of unescape
-	decoded []byte   // buffer for unquoted and unescaped cells
+	line  int64
+	off   int      // offset of the row in the sample, if it comes from one
+	cells [][]byte // each cell points into decoded or into the row's text
+	// whether each cell was quoted; COPY's text format has no quotes, and row.unescape decides
+	// there
+	quoted  []bool
+	decoded []byte // buffer for unquoted and unescaped cells
 }
 
 // rows yields the rows of a sample that starts at the given line, skipping blank and malformed

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// cellExample is a cell that is quoted in a message.
+// cellExample is a cell that a message shows to the user as an example.
 type cellExample struct {
 	kind  cell.Kinds
 	text  string
@@ -21,6 +21,7 @@ func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote
 // columnStats summarizes the cells of a column that were read so far. It exists for the report: no
 // conversion depends on cells after the sample.
 type columnStats struct {
+	// kinds is the union of the kinds of all cells so far, in the sample and after it.
 	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
 	// distinctCells holds the first distinct cells, at most exampleCellsMax, for Column.Samples.

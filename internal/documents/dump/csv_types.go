@@ -30,7 +30,10 @@ func (d *csvDecoder) findTypes() error {
 	}
 	sample, reachesEOF := d.sample()
 	layout := &d.layout
-	// An exact export leaves nothing to infer, and the report needs only a few cells.
+	// In an exact file, which starts with the columns @id and @collection as Rookery's exports do,
+	// each cell has its own type, so there is no column type to infer. Unless the user has set
+	// column options or a date order, sample only enough rows for the example cells in the import
+	// report (Column.Samples).
 	if layout.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
 		sample, reachesEOF = sample[:min(len(sample), sniffBytes)], false
 	}
@@ -124,12 +127,16 @@ func (d *csvDecoder) findConventions() {
 	}
 }
 
-// looksLikePostgres reports whether cells of these kinds are characteristic of PostgreSQL's output.
+// looksLikePostgres reports whether a column whose cells have the kinds k is characteristic of
+// PostgreSQL's output. That is the case for a column of both t and f, of bytea values, of times of
+// which some have PostgreSQL's zone offset, or of arrays in braces of which some have several
+// elements.
 func looksLikePostgres(k cell.Kinds) bool {
 	return k == cell.LetterT|cell.LetterF || k == cell.Bytea ||
 		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.MultiElement) && k.Within(cell.Arrays|cell.EmptyBraces)
 }
 
+// postgresTimes are the kinds of cells that PostgreSQL writes for dates and times.
 const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.InfiniteTime
 
 // chooseConversion returns the conversion for column c, given that its cells have the kinds k.

@@ -117,9 +117,12 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 }
 
 // lateConversion returns the conversion for a cell of a kind that did not occur in the sample. If
-// the cell would have changed the column's type, it counts as a misfit and becomes a string, unless
-// the new type is JSON or List. The result must not depend on other cells after the sample, because
-// a resumed import has not seen them.
+// the sample had no values for the column, the cell gets the type that it would have given the
+// column. Otherwise, if the cell would have changed the column's type, it counts as a misfit and
+// becomes a string, unless the new type is JSON or List.
+//
+// The result must not depend on other cells after the sample, because a resumed import has not seen
+// them.
 func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) conversion {
 	conv := d.chooseConversion(c, c.sampleKinds|kind)
 	switch {

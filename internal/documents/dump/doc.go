@@ -19,7 +19,22 @@
 // duplicate property, yields an *ItemError, and reading can continue after it. Up to
 // ReadOptions.BadMax of these errors are collected instead of returned. Any other error (a
 // *SyntaxError between items, a *TruncatedError, a *CompressionError) ends the stream, but the
-// items before it are valid.
+// items before it are valid. A writer's first error is sticky: all later writes return it again.
+//
+// The comments use these terms:
+//   - A member is a name and its value in a JSON object (RFC 8259). A dump is one object with a
+//     member for each kind of item.
+//   - The window (window.go) is the buffer through which a decoder reads the uncompressed text. A
+//     decoder can look ahead in it before it consumes the bytes.
+//   - A mark (Mark) is the position after an item, at which another Reader of the file can resume.
+//   - The origin (Origin) is the database product that wrote the file. A key is a document's
+//     primary key in that database, from which its ID is derived.
+//   - The sample of a CSV file is its first csvSampleBytes, from which the column types are
+//     inferred. The kind of a cell (cell.Kinds) is what its text looks like, and is unrelated to
+//     the kind of an item. A misfit is a cell after the sample that does not fit the inferred type.
+//   - An exact file is a CSV file whose first columns are @id and @collection, as in Rookery's
+//     export of all columns. Each of its cells has its own type, so no column type is inferred
+//     (csv_exact.go).
 //
 // The package opens no files, reads no clock and takes no locks. Its only goroutines are the
 // short-lived ones that compress one block each (block_compressor.go). Readers and Writers are not

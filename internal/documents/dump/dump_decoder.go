@@ -58,7 +58,8 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 	}
 }
 
-// advance takes one step towards the next item, and reports whether the window is at that item.
+// step consumes the next part of the dump on the way to an item, such as a bracket, a comma or the
+// name of a member. It reports whether the window is now at an item.
 func (d *dumpDecoder) advance() (found bool, err error) {
 	c, ok := d.text.peek()
 	if !ok {

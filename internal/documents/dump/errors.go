@@ -48,7 +48,8 @@ func (e *CompressionError) Kind() fault.Kind { return fault.Invalid }
 
 // ItemError reports a problem with one item. The reader can continue after it.
 type ItemError struct {
-	At      Position // position of the problem if it is known, otherwise of the item's start
+	At Position // position of the problem if it is known, otherwise of the item's start
+	// Item is the kind of the bad item, such as Documents.
 	Item    Kind
 	Ordinal int64 // index of the item in the file, from 0, across all kinds
 	Err     error // a *jsondoc.SyntaxError, *TooLargeError, *ShapeError or *RowError
@@ -63,7 +64,7 @@ func (e *ItemError) Reason() string { return errorReason(e.Err) }
 
 func (e *ItemError) Unwrap() error { return e.Err }
 
-// Kind returns the kind of Err.
+// Kind returns the fault.Kind of Err.
 func (e *ItemError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 // TooLargeError reports that an item, or some other part of a file, exceeds a limit.

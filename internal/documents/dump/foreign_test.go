@@ -158,7 +158,8 @@ func TestMongo_ConvertsEachType(t *testing.T) {
 	addCase(`{"$ref":"users","$id":`+oidJSON+`,"$db":"other"}`, `{"$ref":"users","$id":"`+oid+`","$db":"other"}`)
 	addCase(`{"$undefined":true}`, `null`)
 	addCase(`{"$minKey":1}`, `{"$minKey":1}`)
-	addCase(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`) // a stored query
+	// a MongoDB query stored as data: next to another property, $date is not converted
+	addCase(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`)
 	addCase(`"{\"$oid\":1}"`, `"{\"$oid\":1}"`)
 	c := wantDocs(t, `{"_id":`+oidJSON+`,`+strings.Join(file, ",")+`}`, autoDetect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
 	wantReported(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
@@ -268,6 +269,10 @@ func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	}
 }
 
+// Documents that only resemble the export of another database are not converted, and cause no notes
+// or warnings. The same holds for documents with @metadata. Nothing is converted either if the user
+// sets the origin PlainJSON, or in a Rookery dump. MongoDB's notation that first occurs after the
+// documents from which the origin is detected is only reported.
 func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 	for _, doc := range []string{
 		`{"_id":"` + oid + `","path":"C:\\dir"}`, `{"_id":"a","_rev":"draft"}`, `{"rows":3}`, `{"rows":[]}`,
@@ -385,6 +390,8 @@ func TestPostgres_DerivesIDsForCSVAsForJSON(t *testing.T) {
 	wantDocs(t, file, autoDetect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
 }
 
+// An ID that ends in / or | would ask the server to generate an ID, so that character is
+// percent-encoded. Each case gives the _id of a document, and the ID that is derived from it.
 func TestDerivedID_EscapesTrailingSeparator(t *testing.T) {
 	wantID := func(key, want string) {
 		t.Helper()

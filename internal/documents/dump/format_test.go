@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// docExample returns the code block that follows a marker comment in docs/format/dump.md.
+// docExample returns the code block that follows the HTML comment <!-- name --> in
+// docs/format/dump.md.
 func docExample(t *testing.T, mark string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/dump.md")

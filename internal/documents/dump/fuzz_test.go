@@ -172,9 +172,9 @@ func FuzzCSV(f *testing.F) {
 			return // package csv does not know these spreadsheet conventions
 		}
 		if r.Report().Table.HeaderLine != 1 || r.Report().Table.Encoding != "utf-8" || len(r.Report().Warnings) > 0 || bytes.ContainsAny(file, "(`\\\x1a") {
-			// Package csv does not know titles, other encodings and footers either. The characters
-			// are those that start a footer: a row count, a code fence, and the end markers of COPY
-			// and DOS.
+			// Package csv also has no support for titles, other encodings and footers. Each of the
+			// listed characters can start a footer: a row count, a code fence, or the end marker of
+			// COPY or of DOS.
 			return
 		}
 		maxRows := len(rows) - 1

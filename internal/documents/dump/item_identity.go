@@ -2,9 +2,9 @@ package dump
 
 import "encoding/binary"
 
-// AppendRow appends the bytes that identify the content of item, which must be the item that Next
-// returned last. For CSV, these are the cells of the row, each preceded by its length, regardless
-// of quoting, types and column names. For other formats, they are the item's JSON text.
+// AppendHashInput appends the bytes that identify the content of item, which must be the item that
+// Next returned last. For CSV, these are the cells of the row, each preceded by its length,
+// regardless of quoting, types and column names. For other formats, they are the item's JSON text.
 //
 // The importer hashes these bytes to generate document IDs that are the same in a repeated import,
 // so the bytes must not change between releases.

@@ -45,8 +45,9 @@ type ReadOptions struct {
 	// Keys lists the properties whose values form the ID, such as DynamoDB's partition key and sort
 	// key. If it is empty, the default for Origin applies.
 	Keys []string
-	// NoIDs is for callers that generate the IDs themselves. The keys of another database then
-	// remain in their documents.
+	// NoIDs is for callers that generate the IDs themselves. No ID is then derived from a
+	// document's primary key in another database, such as MongoDB's _id, and that key remains a
+	// field of the document.
 	NoIDs bool
 
 	// Kinds selects the items that Next returns. Other items are skipped without being parsed. The
@@ -60,7 +61,7 @@ type ReadOptions struct {
 	// Next returns the error of each further bad item. With 0, it returns the error of the first.
 	BadMax int
 	// Delimiter separates CSV cells. It must be an ASCII character other than a quote or a line
-	// break. 0 detects it from the first line.
+	// break. 0 detects it from the first rows.
 	Delimiter byte
 	// Decimal is the decimal separator, a comma or a point, of formatted numbers in CSV, such as
 	// 1.234,50. If it is set, digits may be grouped in threes. With 0, only JSON numbers are

@@ -74,7 +74,8 @@ func TestOpen_RejectsUnsupportedFormatsAndInvalidOptions(t *testing.T) {
 	}
 }
 
-// The order of members does not matter, and unknown members are skipped and reported.
+// The order of members does not matter, and unknown members are skipped and reported. The report
+// must have the BuildVersion 60002, and the four unknown members New, Compressed, n and s.
 func TestDump_ToleratesOtherMembers(t *testing.T) {
 	const file = `{"BuildVersion":60002,"New":{"x":["]}\"",{}]},"Indexes":[{"Name":"i"}],"Compressed":true,"Docs":null,` +
 		`"n":12.5,"s":"x","Docs":[{"a":1}],"DatabaseRecord":{"DatabaseName":"db"},"Identities":[],"DatabaseRecord":null,"Docs":[{"a":2}]}`
@@ -105,6 +106,9 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 	}
 }
 
+// Items of unselected kinds are not parsed, so the invalid document is not a bad item. The report
+// must count two skipped documents, one skipped database record, one index definition that was
+// read, and no bad items.
 func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	const file = `{"BuildVersion":1,"Docs":[{"a":1},{"a":tru}],"DatabaseRecord":{},"Indexes":[{"Name":"i"}]}`
 	r := open(t, strings.NewReader(file), dump.ReadOptions{Kinds: dump.KindsOf(dump.Indexes)})

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// clientDefaults is the JSON that an official client sends with default options.
+// clientDefaults is the JSON that an official RavenDB client sends with default options.
 const clientDefaults = `{"OperateOnTypes":"Indexes,Documents,RevisionDocuments,Conflicts,DatabaseRecord,ReplicationHubCertificates,Identities,CompareExchange,Attachments,CounterGroups,Subscriptions,TimeSeries",` +
 	`"OperateOnDatabaseRecordType":["Client","ConflictSolverConfig","Expiration","ExternalReplications","PeriodicBackups","RavenConnectionStrings","RavenEtls","Revisions","Settings","SqlConnectionStrings","Sorters","SqlEtls","HubPullReplications","SinkPullReplications","TimeSeries","DocumentsCompression","Analyzers","LockMode","OlapConnectionStrings","OlapEtls","ElasticSearchConnectionStrings","ElasticSearchEtls","PostgreSqlIntegration","QueueConnectionStrings","QueueEtl","IndexesHistory","Refresh"],` +
 	`"MaxStepsForTransformScript":10000,"IncludeExpired":true,"Collections":[]}`
@@ -125,7 +125,8 @@ func TestFilter_Keep(t *testing.T) {
 	// expired documents
 	expires := func(s string) string { return `{"@metadata":{"@expires":` + s + `}}` }
 	const excludeExpired = `{"IncludeExpired":false}`
-	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false) // expires exactly now
+	// expires exactly now
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false)
 	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000007Z"`), true)
 	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02"`), false) // midnight
 	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-03"`), true)

@@ -11,8 +11,11 @@ import (
 )
 
 // pathDecoder reads the documents at a path in each top-level object of a file. A file has several
-// such objects, called pages, if it holds the responses of a paginated API. The value at the path,
-// called the list, is either an array of documents, or an object that maps keys to documents.
+// such objects, called pages, if it holds the responses of a paginated API. The pages follow each
+// other, or are the elements of a top-level array.
+//
+// The value at the path, called the list, is either an array of documents, or an object that maps
+// keys to documents. If the path has no names, the top-level array or object is itself the list.
 // Everything else is skipped without being buffered.
 type pathDecoder struct {
 	text            *window

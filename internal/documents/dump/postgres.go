@@ -72,9 +72,11 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// isWellFormed reports whether b is a sequence of objects or arrays of objects. If b has at least
-// half of sniffBytes, it may be only the start of the file, so its last object may be incomplete.
-// An incomplete object is not the last one if a later line of b starts another object.
+// isWellFormed reports whether b is a sequence of objects or arrays of objects.
+//
+// b may be only the first sniffBytes of the file, of which as little as half remains once a
+// wrapping is removed. If b is at least that long, its last object may therefore be incomplete. An
+// incomplete object is not the last one if a later line of b starts another object.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
 	for {
@@ -92,7 +94,7 @@ func isWellFormed(b []byte) bool {
 	}
 }
 
-// isCopyText reports whether all backslashes in b are escapes that COPY writes.
+// hasOnlyCopyEscapes reports whether all backslashes in b are escapes that COPY writes.
 func isCopyText(b []byte) bool {
 	for i := 0; i+1 < len(b); i++ {
 		if b[i] != '\\' {

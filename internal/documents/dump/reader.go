@@ -22,7 +22,9 @@ type Item struct {
 	LocalID   bool // that key, such as 1, is unique only within its table or collection
 	// for an attachment chunk: documents refer to the content by Hash, but Hash is not its SHA-256
 	ForeignHash bool
-	// the caller should count the item as skipped, as for a deleted row; the report has the reason
+	// Skipped is true if the item must not be imported, such as a deleted CouchDB document. The
+	// caller should count it as skipped. The report's notes or warnings have the reason, but
+	// Report.Skipped does not count the item.
 	Skipped     bool
 	Attachments []Attachment // attachments that were inline in the document
 }
@@ -79,8 +81,9 @@ type Report struct {
 	Notes    []string // the conversions that were applied, with counts
 	Warnings []string // results that the user may not want, each with the option that changes it
 
-	BuildVersion  int64           // a dump's BuildVersion; 0 until it has been read
-	Unknown       []UnknownMember // a dump's first UnknownMembersKept unknown members
+	BuildVersion int64           // a dump's BuildVersion; 0 until it has been read
+	Unknown      []UnknownMember // a dump's first UnknownMembersKept unknown members
+	// UnknownCount is the number of a dump's unknown members, including any that Unknown omits.
 	UnknownCount  int64
 	MembersInFile []string // names of a dump's known members, in file order
 
@@ -101,7 +104,8 @@ type Progress struct {
 	FileBytes  int64 // bytes read from the file, before decompression
 	TotalBytes int64 // ReadOptions.TotalBytes; 0 if unknown
 	TextBytes  int64 // bytes of uncompressed text consumed
-	Items      int64
+	// Items is the number of items that were returned or skipped, including bad ones.
+	Items int64
 }
 
 // Next returns the next item of a selected kind. At the end of a complete file it returns io.EOF.

@@ -65,18 +65,23 @@ func (r *Reader) chooseJSONDecoder() decoder {
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.format = Lines
 	}
-	// A PostgreSQL table may have no rows, so an empty input is not truncated.
+	// A PostgreSQL table may have no rows, so an empty input is not reported as truncated.
 	return &sequenceDecoder{text: w, itemBytesMax: opts.ItemBytesMax, mayEnd: r.format == Lines && len(b) == 0}
 }
 
+// foreignDialects holds the conversion for the documents of each origin. Documents of other origins
+// need none.
 var dialects = map[Origin]foreign.Dialect{
 	MongoDB: foreign.Mongo, CouchDB: foreign.Couch, DynamoDB: foreign.Dynamo, PostgreSQL: foreign.Postgres, Elasticsearch: foreign.Elastic,
 }
 
 // recognize is called before the first document of a JSON file. It detects the origin, unless that
-// is known, and sets up the conversion. It also activates r.hints if the file may need a conversion
-// that was not detected: for JSON that was only found to be plain, and for PostgreSQL's rows
-// without a wrapping.
+// is known, and sets up the conversion.
+//
+// It also activates r.hints in the two cases in which the file may need a conversion that was not
+// detected. One is that the origin PlainJSON was only detected, not set by the user. The other is
+// that the origin is PostgreSQL, but no wrapping (see postgres.go) was found, although COPY may
+// have doubled the backslashes.
 func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
 		r.report.Origin = detectOrigin(sampleObjects(peekHead(r.text)))

@@ -92,7 +92,8 @@ func drawValue(depth int) *rapid.Generator[any] {
 
 func toAny[T any](v T) any { return v }
 
-// drawDocument returns a document's canonical text.
+// drawDocument returns the text of a random document as jsondoc prints it, which is the form in
+// which a Reader returns it.
 func drawDocument(t *rapid.T) string {
 	m := rapid.MapOfN(drawName, drawValue(2), 0, 5).Draw(t, "document")
 	if rapid.Bool().Draw(t, "metadata") {

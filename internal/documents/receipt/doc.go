@@ -1,5 +1,6 @@
 // Package receipt records the last write of each client, so that a retried write is not applied
-// twice.
+// twice. In this package, a writer is such a client, identified by the name that it sends with its
+// writes (see ID).
 //
 // Start at Store.Get and Store.Put. The row format is described in docs/format/receipt.md, and the
 // rationale in ADR 0060.

@@ -48,7 +48,9 @@ func (id ID) String() string { return fmt.Sprintf("%s/%d", id.Writer, id.Number)
 // Receipt records that a write was applied.
 type Receipt struct {
 	ID
-	Position string // a change vector; a replica that has reached it has the write
+	// Position is a change vector with one entry, for the replica that ran the write. Any replica
+	// that has all of that replica's changes up to the entry's etag also has the write.
+	Position string
 	Response []byte // nil if it was too large to keep
 }
 

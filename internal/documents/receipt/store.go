@@ -26,8 +26,8 @@ func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
 	return r, err == nil, err
 }
 
-// Put replaces the receipt of r's writer. etag is the row's position in the change feed, and the
-// receipt's retention starts at now.
+// Put replaces the receipt of r's writer. etag is the local etag of the row, by which the change
+// feed finds it. The receipt expires when Retention has passed after now.
 func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) error {
 	var numbers [16]byte
 	binary.BigEndian.PutUint64(numbers[:], uint64(etag))

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// blockFile reads a file through a read-ahead window. If the disk fails to read a block, only that
-// block is lost, and the blocks around it remain readable.
+// blockFile reads a file through a read-ahead window. A block is an aligned part of the file with
+// the size of a page. If the disk fails to read a block, only that block is lost, and the blocks
+// around it remain readable.
 type blockFile struct {
 	file      vfs.File
 	sizeBytes int64

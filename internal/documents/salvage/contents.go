@@ -20,6 +20,8 @@ import (
 // are read twice, once to hash the content and once to write it, so that no content has to fit into
 // memory.
 type contentIndex struct {
+	// chunks holds the locations of all chunk rows, sorted by content number (rowRef.object.Lo) and
+	// then by the chunk's index within its content (rowRef.part).
 	chunks   *sorter
 	finder   *rowFinder
 	progress func(readBytes int) // called with the size of each chunk that is read
@@ -96,7 +98,8 @@ func (c *contentIndex) hashAll() error {
 	return nil
 }
 
-// missingChunk exceeds every valid chunk index.
+// missingChunk exceeds every valid chunk index. After a gap, hashAll expects this index next, and
+// so skips the remaining chunks of that content.
 const missingChunk = 1 << 40
 
 // addEmpty adds the empty content, which has no chunks and so cannot be lost.

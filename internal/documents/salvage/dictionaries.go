@@ -51,7 +51,9 @@ func (sa *salvager) readDictionaries() (err error) {
 	return nil
 }
 
-// addIfDictionary adds an overflow value of a tree to the set if the value is a dictionary.
+// addIfDictionary adds value to the set if it is a dictionary. value is a B+tree value that the
+// first pass has found in an overflow run. Salvage does not follow trees, so only the content shows
+// whether it is a dictionary.
 func (d *dictionaries) addIfDictionary(value []byte) {
 	if found, err := zdict.DecodeDictionary(value); err == nil {
 		// if zstd rejects the dictionary despite its valid checksum, the documents that need it are

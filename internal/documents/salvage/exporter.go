@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// exporter writes the winning rows to the two output files.
+// exporter writes the recovered documents and their extensions to the two output files: documents
+// for the live ones, and deleted for the possibly deleted ones.
 type exporter struct {
 	salvager  *salvager
 	finder    *rowFinder
@@ -57,8 +58,8 @@ func (e *exporter) writeDocuments() error {
 	return nil
 }
 
-// selectOutput returns the file for a row with the given disposition, or nil if the row is not
-// written.
+// selectOutput returns the file for a row, or nil if the row is not written. disp is what the first
+// pass has decided about the row, after comparing all versions of its document.
 func (e *exporter) selectOutput(disp disposition) *output {
 	switch disp {
 	case liveDocument, inConflict:

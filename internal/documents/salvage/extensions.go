@@ -16,13 +16,14 @@ import (
 )
 
 // extensionWriter writes counters and time series, document by document, to the file that their
-// document went to.
+// document went to. Its input is the references (rowRef) with which the first pass has recorded the
+// locations of these rows.
 //
-// A document's row lists its counters and time series. That list is authoritative for all rows
-// written before it: a counter that is not listed was deleted. A row that was written later is kept
-// even if it is not listed, because the newest version of the document must then have been lost.
-// For a possibly deleted document, only the listed extensions are written, whether or not their
-// rows are in use.
+// A document's row lists its counters and time series. That list decides about all counter and time
+// series rows that are older than the document's row: a counter that is not listed was deleted. A
+// newer row is kept even if it is not listed, because the newest version of the document must then
+// have been lost. For a possibly deleted document, only the listed extensions are written, whether
+// or not their rows are in use.
 type extensionWriter struct {
 	*exporter
 	finder *rowFinder
@@ -50,7 +51,9 @@ type extensionState struct {
 	listed bool   // the document's row lists it; if not, it was written after that row
 	// found is true if a row of the counter or series was recovered.
 	found bool
-	etag  int64 // etag of the counter group, the row with several of a document's counters, that total comes from
+	// etag is the etag of the counter group from which total was read. A counter group is a row
+	// with several of a document's counters.
+	etag  int64
 	total int64
 	// counterLive is false if the counter is deleted in that group.
 	counterLive bool

@@ -49,9 +49,9 @@ func TestHeader_MatchesStorageEngine(t *testing.T) {
 	}
 }
 
-// FuzzDecodeHeader checks that no input makes the decoder panic. A rejected input of the right
-// length is decoded again with a correct checksum, so that the fuzzer reaches the code after that
-// check.
+// FuzzDecodeHeader checks that no input makes the decoder panic. A rejected input with the length
+// of a header file, 4096 bytes, is decoded again with a correct checksum, so that the fuzzer
+// reaches the code after the checksum test.
 func FuzzDecodeHeader(f *testing.F) {
 	first, _, _ := writeHeaders(f)
 	f.Add(first)

@@ -10,7 +10,8 @@ import (
 )
 
 // applyJournals replays the journals into the overlay. Before that, it sets up decryption, which
-// needs the environment ID: without a valid header, only the records reveal that ID.
+// needs the environment ID: without a valid header, only the records reveal that ID. It also starts
+// the progress total at twice the size of the data file, which will be scanned twice.
 //
 // With a valid header and a complete data file, only the transactions after the header are needed.
 // Otherwise all records that can be found are applied, including the old records in recycled
@@ -138,8 +139,9 @@ func (sa *salvager) reportJournalProblem(format string, args ...any) {
 	sa.report.Journals.Problems = append(sa.report.Journals.Problems, fmt.Sprintf(format, args...))
 }
 
-// basePage is the overlay's baseFunc. For an encrypted page that is damaged, it falls back to the
-// page images.
+// basePage fills dst with the page or run with the given number from the data file, and reports
+// whether it is valid. The overlay applies the journals' changes to that content. For an encrypted
+// page that is damaged, basePage falls back to the page images (images.go).
 func (sa *salvager) basePage(no page.No, dst []byte) (valid bool) {
 	clear(dst)
 	if sa.data == nil || no >= sa.data.pageCount() {

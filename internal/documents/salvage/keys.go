@@ -11,8 +11,9 @@ import (
 // KeyBytes is the length of a database key.
 const KeyBytes = crypt.KeyBytes
 
-// WithKey returns a value for Options.Encryption that uses the given database key. The cipher is
-// found by trial, because the headers that name it may be lost.
+// WithKey returns a value for Options.Encryption that uses the given database key. The argument of
+// the returned function is the ID of the environment. The cipher is found by trial, because the
+// environment's header files, which name it, may be lost.
 func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 	return func(env [16]byte) (Opener, error) {
 		k := &keyring{}

@@ -7,19 +7,19 @@ const (
 	// overlayBytesMax limits the journal pages in memory. Beyond it, all of them are spilled to a
 	// temporary file.
 	overlayBytesMax = 256 << 20
-	// resolverRowsMax is how many rows, of 32 bytes each, the versionResolver keeps in memory
-	// before it spills them to a temporary file.
+	// resolverRowsMax is how many rows the versionResolver keeps track of in memory, with a
+	// versionEntry of 32 bytes for each, before it spills the entries to a temporary file.
 	resolverRowsMax = 4 << 20
 	// refsDivisor divides Options.ResolverRowsMax to give the number of row references, of 56 bytes
 	// each, that each sorter keeps in memory.
 	refsDivisor = 4
-	// runRefsBuffered is how many row references are read from a sorted run at once.
+	// runRefsBuffered is how many row references a sortedRun reads from the temporary file at once.
 	runRefsBuffered = 1024
 	// finderWindowBytes is the size of a read when rows are looked up individually. Their neighbors
 	// are rarely needed.
 	finderWindowBytes = 32 << 10
-	// contentsMax limits the attachment contents that are indexed, at 56 bytes each. That is twice
-	// as many as an import accepts in one file.
+	// contentsMax limits the attachment contents that salvage keeps track of, at 56 bytes each.
+	// That is twice as many as an import accepts in one file.
 	contentsMax = 2 << 20
 	// orphansMax is how many extension rows of a missing document are examined to find its ID.
 	orphansMax = 1000
@@ -33,8 +33,8 @@ const (
 	fileBlockBytes = 64 << 10
 	// damagesMax limits each list of damage in the report. Further entries are only counted.
 	damagesMax = 100_000
-	// pageNumberMax applies to a page whose header has another number than its position in the
-	// file. It is the highest such number with which the page is still examined, and corresponds to
-	// a file of 8 PiB.
+	// pageNumberMax is the highest plausible page number, and corresponds to a file of 8 PiB. If
+	// the number in a page's header differs from the page's position in the file, the page is
+	// examined as a misplaced page, but only if that number is at most pageNumberMax.
 	pageNumberMax = 1 << 40
 )

@@ -31,7 +31,9 @@ type Options struct {
 	Progress func(doneBytes, totalBytes int64)
 
 	// OverlayBytesMax and ResolverRowsMax limit what is kept in memory before it is spilled to
-	// temporary files. The defaults, for 0, are 256 MiB of journal pages and four million rows.
+	// temporary files. OverlayBytesMax applies to the pages that are replayed from the journals,
+	// and 0 means 256 MiB. ResolverRowsMax applies to the entries from which the newest version of
+	// each document is chosen, one for each row found, and 0 means four million.
 	OverlayBytesMax int64
 	ResolverRowsMax int
 }
@@ -44,8 +46,9 @@ type Opener interface {
 	OpenPage(dst, src []byte, no page.No) error
 	// OpenRecord decrypts the journal record in src. The result is valid until the next call.
 	OpenRecord(src []byte) (journal.Record, error)
-	// OpenSidecar decrypts the sealed content of one of the environment's sidecar files, and
-	// appends it to dst. bound is the additional data that ties the content to that file.
+	// OpenSidecar decrypts the sealed content of a sidecar file, and appends it to dst. A sidecar
+	// file is a small file next to the data file, such as dictionaries.one. bound is the additional
+	// data that ties the content to that file.
 	OpenSidecar(dst, sealed, bound []byte) ([]byte, error)
 }
 

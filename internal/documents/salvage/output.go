@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// output is one of the dump files that salvage writes; see docs/format/dump.md.
+// output is one of the dump files that salvage writes; see docs/format/dump.md. A dump is a JSON
+// object with an array for each kind of item, such as documents or groups of counters.
 //
 // Items are found in page order, but an import needs them in a different order, such as attachment
 // contents before the documents that refer to them. Each kind of item is therefore written to its
@@ -24,8 +25,9 @@ type output struct {
 	parts [dump.Unknown]*outputPart // indexed by dump.Kind; nil for a kind without items
 	live  bool                      // the file for live documents, as opposed to possibly deleted ones
 
-	// how many counters, series and attachment contents were written; these are not numbers of
-	// items
+	// The numbers of counters, time series and attachment contents that were written. They are
+	// counted here because they can differ from outputPart.items: for example, one item holds
+	// several counters, and a long series takes several items.
 	counters, series, contents int64
 }
 
@@ -98,6 +100,8 @@ func (o *output) assemble() (size int64, err error) {
 	return size, errors.Join(err, file.Close())
 }
 
+// writeParts writes the dump: the start of its JSON object, the parts in outputOrder, and the
+// closing brace.
 func (o *output) writeParts(w *appender) error {
 	if err := w.appendCompressed(`{"BuildVersion":` + strconv.Itoa(dump.BuildVersion)); err != nil {
 		return err

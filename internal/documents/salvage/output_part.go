@@ -15,19 +15,20 @@ import (
 // object, such as "Docs":[…], as a gzip stream, and is kept in a temporary file until the output is
 // assembled. Each part has a goroutine that compresses its blocks; finish stops that goroutine.
 type outputPart struct {
-	fs        vfs.FS
-	name      string
-	block     []byte      // the block being filled
-	full      chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
-	empty     chan []byte // blocks back from the compressor; capacity 4 holds all blocks
-	done      chan error  // the compressor's result; capacity 1
-	items     int64
+	fs    vfs.FS
+	name  string
+	block []byte      // the block being filled
+	full  chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
+	empty chan []byte // blocks back from the compressor; capacity 4 holds all blocks
+	done  chan error  // the compressor's result; capacity 1
+	items int64
+	// size of the items' JSON text, before compression
 	textBytes int64
 
 	finished bool
 
 	file      vfs.File
-	fileBytes int64 // owned by the compressor until it sends on done
+	fileBytes int64 // compressed size; owned by the compressor until it sends on done
 }
 
 // createPart creates the named file for items of one kind, and starts its compressor.

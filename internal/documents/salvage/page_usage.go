@@ -33,11 +33,13 @@ type usageTracker struct {
 
 // sectionInfo describes the section whose header was seen last.
 type sectionInfo struct {
-	no    page.No // page number of the header
+	no page.No // page number of the header
+	// size of the section, including the header page
 	pages page.No
 	// initialized is the number of data pages after the header that the section has used so far.
 	initialized page.No
-	tx          uint64
+	// the transaction that wrote the header
+	tx uint64
 }
 
 // Page returns the current bitmap page, for freespace.View.

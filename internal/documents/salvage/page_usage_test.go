@@ -27,7 +27,7 @@ func newBitmapPage(tx uint64, inUse ...page.No) []byte {
 }
 
 // newSectionHeader returns the header of a section of 8 pages, with the given number of initialized
-// data pages.
+// data pages. The payload has these two numbers at the offsets 0 and 2.
 func newSectionHeader(no page.No, tx uint64, initialized byte) []byte {
 	p := newPage(no, page.SectionHeader, tx, no)
 	page.Payload(p)[0], page.Payload(p)[2] = 8, initialized
@@ -35,8 +35,9 @@ func newSectionHeader(no page.No, tx uint64, initialized byte) []byte {
 }
 
 // Transaction 10 wrote the bitmap, which marks the pages 5 and 20 to 27 as in use. Transaction 8
-// wrote the header of the section at page 20. The arguments of leaf are the page's number and the
-// transaction that wrote it, and data also takes the header page of the section that owns the page.
+// wrote the header of the section at page 20. The page to classify comes from one of two helpers:
+// leafPage(no, tx) is a tree page that transaction tx wrote, and data(no, tx, owner) is a data page
+// of the section whose header is page owner. A nil page is damaged.
 func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	wantUsage := func(name, want string, seen [][]byte, no page.No, data []byte) {
 		t.Helper()

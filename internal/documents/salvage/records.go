@@ -149,8 +149,9 @@ func (f *recordFiles) readRecord(blocks *blockFile, off int64) ([]byte, error) {
 	return blocks.readAt(off, n)
 }
 
-// mostFrequentEnv returns the environment with the most records, and the number of other records.
-// It is used when no header names the environment.
+// mostFrequentEnv returns the ID of the environment with the most records, and the number of other
+// records. It is used when neither of the environment's header files is valid, so that the ID is
+// unknown.
 func mostFrequentEnv(records []recordRef) (env journal.EnvID, others int) {
 	counts := map[journal.EnvID]int{}
 	for _, r := range records {

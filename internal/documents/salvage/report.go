@@ -70,16 +70,19 @@ type PageReport struct {
 type RowReport struct {
 	Documents  Count `json:"documents"`
 	Tombstones Count `json:"tombstones"`
-	// Extensions counts the rows of extensions, revisions and conflicts, by their description.
+	// Extensions counts the rows of extensions, revisions and conflicts. The key describes the kind
+	// of row; see docrow.DescribeExtensionKind.
 	Extensions map[string]Count `json:"belongings,omitempty"`
-	// Unknown counts the rows of kinds that this version does not know, by kind. They are not
-	// written.
+	// Unknown counts the rows of kinds that this release of Rookery does not know. The key is the
+	// number of the kind. These rows are not written.
 	Unknown map[string]Count `json:"unknownKinds,omitempty"`
 	// Superseded counts the document rows that were not written because a newer version exists.
 	Superseded int64 `json:"superseded"`
 	// Uncertain counts the written documents on pages that are not known to be in use.
 	Uncertain int64 `json:"uncertain"`
-	Malformed int64 `json:"malformed"` // rows with a valid checksum that this version cannot have written
+	// Malformed counts the rows and data pages that are invalid although the page has a valid
+	// checksum. This release of Rookery cannot have written them.
+	Malformed int64 `json:"malformed"`
 }
 
 // Count is a number of rows and their total size.

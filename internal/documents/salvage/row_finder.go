@@ -81,6 +81,8 @@ func (f *rowFinder) findInPage(data []byte, sum uint64) bool {
 	return false
 }
 
+// matches parses the row at the start of src into f.current. It reports whether the row is intact
+// and has the checksum sum.
 func (f *rowFinder) matches(src []byte, sum uint64) bool {
 	return f.current.Parse(src) == "" && f.current.Checksum() == sum && f.current.Verify() == nil
 }

@@ -18,16 +18,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// rowRef records where a row is stored, and which part of which object it is. References sort by
-// object, kind, part and rank, so the parts of one object are adjacent. Among several versions of
-// one part the best comes first: a version in use, and then the newest.
+// rowRef records where a row is stored, and where it belongs in the output. References sort by
+// object, kind, part and rank, so the rows of one object are adjacent. Rows that agree in the first
+// three fields are versions of the same part. Among them the best comes first: a version in use,
+// and then the newest.
+//
+// The meaning of the three fields depends on the row:
+//
+//	row            object               kind                 part
+//	document       hash of the ID       documentRef          ordinal of the row in the scan
+//	counter group  hash of document ID  countersRef          hash of the first counter's name
+//	deleted range  hash of document ID  deletedRangeRef      etag
+//	segment        hash of document ID  hash of series key   start time
+//	revision       etag                 hash of the key      0
+//	chunk          content's number     0                    position among the content's chunks
+//
+// A segment holds entries of a time series, and a chunk holds a piece of an attachment's content.
 type rowRef struct {
-	object xxh3.Uint128 // the hash of a document's ID, an attachment content's number, or a revision's etag
-	// documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key; 0 for
-	// a chunk
+	object xxh3.Uint128 // the document, revision or attachment content that the row belongs to
+	// groups the rows of one object; this is not the kind in the row's header
 	kind uint64
-	// part is a chunk's index, a segment's start time, the ordinal of a document's row in the scan,
-	// a deleted range's etag, or the hash of a counter group's first name. It is 0 for a revision.
+	// distinguishes the rows of one object and kind
 	part     uint64
 	rank     uint64  // orders the versions of one part; see versionRank
 	page     page.No // position in the data file of the page or run that holds the row
@@ -199,12 +210,13 @@ func decodeDeletedRange(r *row.Row) (document string, deleted item.DeletedRange,
 }
 
 // sorter is an external merge sort for row references. References that do not fit into memory are
-// spilled to a temporary file in sorted runs, which are merged when they are read.
+// spilled to a temporary file in sorted runs, which are merged when they are read. A sorted run is
+// a sequence of references, and has nothing to do with an overflow run of pages.
 type sorter struct {
 	refs        []rowRef
 	inMemoryMax int // maximum number of references in memory
 	temp        tempFile
-	runs        []int // length of each run in the file
+	runs        []int // number of references in each sorted run of the file
 }
 
 func (s *sorter) add(ref rowRef) error {
@@ -281,7 +293,7 @@ func (s *sorter) merge(fn func(ref *rowRef) error) error {
 
 func (s *sorter) close() error { return s.temp.close() }
 
-// sortedRun reads one run of the temporary file.
+// sortedRun reads one sorted run of references from a sorter's temporary file.
 type sortedRun struct {
 	file      *tempFile
 	off       int64

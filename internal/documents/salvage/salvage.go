@@ -62,6 +62,7 @@ type salvager struct {
 	records      *recordFiles
 	dataFileOnly bool // Options.Dir names a data file, not an environment
 
+	// header is the newest valid header file, or nil if neither is valid.
 	header *header
 	// env is the ID of the environment, from the header or else from the journal records.
 	env           [16]byte
@@ -81,6 +82,8 @@ type salvager struct {
 	// has found. dispositions has an entry for each.
 	rowCount int64
 
+	// doneBytes and totalBytes are the bytes read so far and the expected total, for
+	// Options.Progress.
 	doneBytes, totalBytes int64
 }
 

@@ -15,7 +15,7 @@ type scan struct {
 	data         *blockFile // nil if the data file is missing
 	overlay      *overlay
 	opener       Opener        // nil unless encrypted
-	images       *pageImages   // nil unless encrypted
+	images       *pageImages   // spare copies of encrypted pages, for repairing torn writes; nil unless encrypted
 	dictionaries *dictionaries // receives the dictionaries found in the pages
 	// syncedTx is the transaction up to which the data file is known to be complete. A page image
 	// whose flush is not later than syncedTx may be left over from an old flush, and may therefore
@@ -34,15 +34,19 @@ type scan struct {
 	position page.No // the position that is being visited
 	tx       uint64  // transaction of the page at that position
 	// ordinal is the number of rows that were passed to onRow so far.
-	ordinal       int64
-	overflows     *overflowTracker
-	newestTx      uint64  // the newest transaction of any page in use
-	fileTx        uint64  // the newest transaction of any valid page in the data file
-	runEnd        page.No // pages below this belong to a run that was already read, unless they are in the overlay
-	runTx         uint64  // transaction of that run if it came from a journal, otherwise 0
-	damagedRunEnd page.No // pages below this may belong to a damaged run
-	overlayFrame  []byte  // buffer for a page of the overlay
-	frame         []byte  // buffer for a decrypted page of the file
+	ordinal   int64
+	overflows *overflowTracker
+	newestTx  uint64 // the newest transaction of any page in use
+	fileTx    uint64 // the newest transaction of any valid page in the data file
+	// runEnd is the number of the page after the last overflow run that was read. Until the scan
+	// reaches it, each position is inside that run, unless the overlay has a page for the position.
+	runEnd page.No
+	runTx  uint64 // transaction of that run if it came from a journal, otherwise 0
+	// damagedRunEnd is like runEnd, for a damaged run. It is computed from the unverified length in
+	// the first page of that run.
+	damagedRunEnd page.No
+	overlayFrame  []byte // buffer for a page of the overlay
+	frame         []byte // buffer for a decrypted page of the file
 }
 
 // foundRow is a row that a scan has found.
@@ -285,8 +289,9 @@ func damageReason(cause error) string {
 	return cause.Error()
 }
 
-// recordDamagedRun records the unverified information in the first page of a damaged run: its
-// length, and the ID of the document in it.
+// recordDamagedRun checks whether the damaged page no looks like the first page of an overflow run.
+// If so, it records the unverified information in that page: the length of the run and, unless the
+// page is encrypted, the ID of the document in it.
 func (s *scan) recordDamagedRun(no page.No) {
 	if s.data == nil {
 		return

@@ -59,6 +59,7 @@ func (s *scan) scanCell(no page.No, cell []byte, usage pageUsage) error {
 }
 
 // scanOverflow handles a valid overflow run, which holds either one row or a large value of a tree.
+// Such a value is ignored unless it is a compression dictionary.
 func (s *scan) scanOverflow(no page.No, run []byte, usage pageUsage) error {
 	value := page.Payload(run)[:page.OverflowBytes(run)]
 	if !bytes.HasPrefix(value, []byte(row.Magic)) {

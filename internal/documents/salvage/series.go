@@ -77,6 +77,9 @@ func (w *seriesWriter) add(s segment) {
 // resolvePending processes the pending segments in key order. For each, it writes the current
 // segment up to that segment's start, and makes that segment the current one. A pending segment is
 // dropped instead if it overlaps the current one and is older.
+//
+// A segment that starts at the very time at which the current one ends overlaps it only in a plain
+// series. An incremental series can have several entries with one time, which differ in the tag.
 func (w *seriesWriter) resolvePending() error {
 	slices.SortFunc(w.pending, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
 	for i := range w.pending {
@@ -112,8 +115,8 @@ func (w *seriesWriter) end() error {
 	return w.flush()
 }
 
-// write writes the live entries of a segment whose keys are less than endKey, or all live entries
-// if endKey is nil.
+// write writes the entries of segment s whose keys are less than endKey, or all its entries if
+// endKey is nil. It skips dead entries, which mark deletions.
 func (w *seriesWriter) write(s *segment, endKey *timeseries.Key) error {
 	c := s.Cursor()
 	for c.Next() {

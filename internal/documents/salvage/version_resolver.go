@@ -38,6 +38,8 @@ const (
 	extensionsBit = 8 // a conflicting version that lists extensions
 	flagBitCount  = 4
 
+	// entryBytes is the size of a versionEntry in the temporary file: the two halves of id, etag
+	// and bits, in 8 bytes each.
 	entryBytes = 32
 )
 
@@ -105,6 +107,9 @@ func (r *versionResolver) spill() error {
 //   - If a conflicting version in use is newer than all documents in use and all tombstones, the
 //     document is in conflict. All conflicting versions in use are then written instead of a
 //     document in use: one as the document, and the others as conflicts.
+//   - A conflicting version that is in unused space or older than a tombstone is treated like a
+//     document, unless it is a deletion.
+//   - If several rows are possibly deleted by these rules, only the newest is written.
 //   - All other rows are superseded.
 //
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
@@ -203,7 +208,7 @@ func decideConflict(rows []versionEntry, result dispositions) {
 	main := -1
 	for _, e := range rows {
 		if e.bits&(conflictBit|unusedBit) != conflictBit || len(versions) > 0 && versions[len(versions)-1].etag == e.etag {
-			continue // an older row, or a stale copy
+			continue // not a conflicting version in use, or a second copy of the previous one
 		}
 		if e.bits&tombstoneBit == 0 && (main < 0 || versions[main].bits&extensionsBit == 0) {
 			main = len(versions)
@@ -238,6 +243,7 @@ type dispositions []uint8
 
 func newDispositions(rowCount int64) dispositions { return make(dispositions, (rowCount+3)/4) }
 
+// set sets the disposition of a row, which must still be superseded, the zero value.
 func (d dispositions) set(ordinal int64, to disposition) {
 	d[ordinal/4] |= uint8(to) << (ordinal % 4 * 2)
 }

@@ -13,8 +13,9 @@ import (
 
 // ApplySegment merges a segment row from another replica. The row must have passed
 // seriesrow.SegmentProblem. collection is the lowercase collection of the document, or empty if
-// there is no document. The local segments may have different bounds. Entries that were deleted
-// here stay deleted, unless they were written again in a later round.
+// there is no document. The local series need not be split into segments at the same times as the
+// other replica's. Entries that were deleted here stay deleted, unless they were written again in a
+// later round.
 //
 // The rows that ApplySegment writes get new etags, and the merge of both change vectors. No local
 // write is added to the vector, so that all replicas converge to the same one.
@@ -120,6 +121,9 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last times
 // If a stored range already covers the incoming one, only their change vectors are merged. If the
 // incoming range is also from another cluster, nothing is written, for the same reason as in
 // ApplySegment.
+//
+// The stored range gets a new etag, but no local write is added to its change vector. The branch
+// for mutation.AddEntry, which adds one, is a deliberate bug for mutation testing.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)

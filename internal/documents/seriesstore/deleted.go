@@ -65,6 +65,8 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *r
 }
 
 // listTombstones returns up to limit tombstones of a series, newest first. A limit of 0 means all.
+// The key of a tombstone is the series key and a big-endian etag, so the scan starts at the series
+// key followed by 0xff, which sorts after every etag.
 func (s *Store) listTombstones(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
 	if s.deletedRanges.Count(tx) == 0 {
 		return nil, nil
@@ -124,8 +126,8 @@ func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []b
 }
 
 // PurgeRanges removes up to limit deleted ranges whose etag is at most upTo and whose change vector
-// canPurge accepts. It returns the number removed. After the last range of a series, it also
-// removes the round from the note of that series; see purgeRound.
+// canPurge accepts. It returns the number removed. If a series has no deleted ranges left,
+// PurgeRanges also removes the round from the note of that series; see purgeRound.
 func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
 	list, err := s.listPurgeable(tx, upTo, limit, canPurge)
 	if err != nil {

@@ -5,7 +5,8 @@ const (
 	// removeSegmentsMax limits the segments that retention removes in one transaction, so that
 	// other writes wait only for milliseconds. Longer work continues in the next transaction.
 	removeSegmentsMax = 512
-	// dropRowsBatch is how many keys are held in memory while the rows of a document are deleted.
+	// dropRowsBatch is how many row keys dropSegments collects in memory before it deletes their
+	// segments.
 	dropRowsBatch = 1024
 	// rangesMergedMax is how many of a series' newest deleted ranges a new one is compared with.
 	// The new range replaces the ones that it covers.

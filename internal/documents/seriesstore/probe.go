@@ -24,10 +24,11 @@ type SegmentProbe struct {
 // segments that have live entries and are settled. It also returns the key to continue at, or nil
 // at the end.
 //
-// A segment is settled if settledVector includes all of its writes in this cluster. The other
-// replica must have had the entries of such a segment, so an entry that it lacks now was deleted.
-// Entries have no change vectors of their own. One write that is not settled therefore excludes its
-// entire segment.
+// settledVector covers writes that the other replica is known to have received. A segment is
+// settled if that vector includes all of the segment's writes in this cluster. The other replica
+// must have had the entries of such a segment, so an entry that it lacks now was deleted. Entries
+// have no change vectors of their own. One write that is not settled therefore excludes its entire
+// segment.
 func (s *Store) SettledSegments(
 	tx storage.Tx, from []byte, segmentsMax int, settledVector changevector.Vector,
 ) (probes []SegmentProbe, next []byte, err error) {
@@ -80,8 +81,9 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeserie
 }
 
 // rewriteAround rewrites the segments in a span, and the last segment before the span. If no
-// segment precedes the span, rewriteAround starts at the first segment of the series. Indexes
-// notice a removed segment only when its neighbor gets a new etag.
+// segment precedes the span, rewriteAround starts at the first segment of the series. The reason is
+// that consumers of the change feed, such as query indexes, notice a removed segment only when its
+// neighbor gets a new etag.
 func (w *segmentWriter) rewriteAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})
 	if err == nil && segment == nil {

@@ -48,6 +48,7 @@ func (s *testStore) update(fn func(tx *storage.WriteTx) error) {
 	must(s.t, s.env.Update(fn))
 }
 
+// append appends an entry at each of the given minutes to the named series of users/1.
 func (s *testStore) append(name string, minutes ...int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
@@ -60,6 +61,7 @@ func (s *testStore) append(name string, minutes ...int) {
 	})
 }
 
+// delete deletes the entries of the named series between the minutes from and to, inclusive.
 func (s *testStore) delete(name string, from, to int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
@@ -68,6 +70,7 @@ func (s *testStore) delete(name string, from, to int) {
 	})
 }
 
+// findProblems runs Check, and returns the messages of the errors that it yields.
 func (s *testStore) checkProblems() (all []string) {
 	s.t.Helper()
 	must(s.t, s.env.View(func(tx *storage.ReadTx) error {
@@ -89,7 +92,8 @@ func seriesID(name string) seriesstore.SeriesID {
 func minute(n int) timeseries.Instant { return timeseries.Instant(n) * 60_000 }
 
 // Each delete stores one row, unless there was nothing to delete. A later range replaces the ranges
-// that it covers.
+// that it covers. wantCounts takes the number of deleted ranges and the number of segments in the
+// whole store.
 func TestDelete_StoresDeletedRanges(t *testing.T) {
 	s := newTestStore(t)
 	wantCounts := func(ranges, segments int64) {

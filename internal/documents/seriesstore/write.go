@@ -73,6 +73,8 @@ func (s *Store) Restore(tx *storage.WriteTx, id SeriesID, entries []timeseries.E
 	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
 }
 
+// add implements Append, Increment and Restore. It applies change, which must write exactly the
+// given entries, to the time range that these entries span.
 func (s *Store) add(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry, change changeFunc) (WriteResult, error) {
 	if len(entries) == 0 {
 		return WriteResult{Name: id.Name}, nil
@@ -124,6 +126,10 @@ func (m writeMode) clearsSpan() bool { return m == modeDelete || m == modeRetent
 // series' record to match. If the mode clears that span, and the span covers the whole series,
 // applyChange removes the series without calling fn. A series that is left without live entries
 // loses its segments; see finishEmptySeries.
+//
+// The record's number of entries changes by liveAfter - liveBefore. For an incremental series,
+// these are counted in affectedSpan before and after the change. For a plain series nothing is
+// counted: liveBefore is 0, and liveAfter is the net change that fn reports.
 func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, affectedSpan span, mode writeMode, fn changeFunc) (WriteResult, error) {
 	w := s.resetWriter(tx, id)
 	n, err := loadNote(tx, w.seriesKey)
@@ -246,6 +252,8 @@ func (r *Record) updateBounds(v timeseries.View, affectedSpan span, mode writeMo
 	return nil
 }
 
+// putRecord stores the record of a series. The branch for mutation.StaleRecord, which skips the
+// write for a long series, is a deliberate bug for mutation testing.
 func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) error {
 	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.ruleFingerprint != 0 || !r.changedSinceRollup.empty()),
 		"series %q has %d entries", seriesKey, r.Entries)
@@ -279,11 +287,16 @@ type segmentWriter struct {
 	// into the next segment written
 	replacedVector []byte
 	remoteVector   []byte // change vector of the remote row being merged; nil for local writes
-	round          uint32 // round for new entries; see timeseries.Series.MinRound
+	// round starts as the round for new entries; see timeseries.Series.MinRound. A deletion raises
+	// it to the highest round of the deleted entries, and then uses it as the round of the deleted
+	// range.
+	round uint32
 }
 
 // Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's
 // vector and either remoteVector or, if that is nil, the vector of this local write.
+// (mutation.AddEntry is a deliberate bug for mutation testing, with which Put ignores
+// remoteVector.)
 func (w *segmentWriter) Put(key timeseries.Key, segment []byte) error {
 	etag, vector, err := w.store.stamp(w.writeTx)
 	if err != nil {

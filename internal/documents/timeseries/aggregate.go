@@ -82,8 +82,8 @@ type Bucket struct {
 }
 
 // Aggregate groups samples, which must be ordered by time, into buckets. It yields the buckets by
-// time, and within one frame by key. Bucket.Results has a list for each of q's measures, in order,
-// with one number per column. The caller may retain the buckets.
+// time, and within one frame by tag (Bucket.Key). Bucket.Results has a list for each of q's
+// measures, in order, with one number per column. The caller may retain the buckets.
 //
 // The sequence stops at the first error: an error from samples, an *InvalidError if q is invalid
 // for these samples, or a *LimitError.

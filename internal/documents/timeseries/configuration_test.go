@@ -20,6 +20,8 @@ func months(n int32) timeseries.TimeValue {
 	return timeseries.TimeValue{Value: n, Unit: timeseries.Month}
 }
 
+// policy returns a policy whose rollup entries are kept for retention, and each summarize a frame
+// of the length aggregation.
 func policy(name string, retention, aggregation timeseries.TimeValue) timeseries.Policy {
 	return timeseries.Policy{Name: name, RetentionTime: retention, AggregationTime: aggregation}
 }

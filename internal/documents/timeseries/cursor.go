@@ -165,6 +165,9 @@ func (c *Cursor) readXORBits(state *columnState) {
 	state.previous ^= c.bits.read(state.width) << (64 - state.leading - state.width)
 }
 
+// readDecimal reads a decimal step, which is a difference between two values (see decimal.go), and
+// applies it to the column's previous value. It has nothing to do with c.step, which is a
+// difference between two times.
 func (c *Cursor) readDecimal(state *columnState) {
 	step := decimalStep{decimals: int(c.bits.read(decimalsBits)), class: int(c.bits.read(unitClassBits))}
 	step.units = c.bits.readSigned(unitBits[step.class])

@@ -18,7 +18,7 @@ const (
 	// TagsMax limits the distinct tags of a segment. An entry refers to its tag in seven bits, and
 	// zero means no tag.
 	TagsMax = 127
-	// TagBytesMax limits the length of a tag, which is stored in one byte.
+	// TagBytesMax limits the length of a tag, because a segment stores that length in one byte.
 	TagBytesMax = 255
 	// NameBytesMax limits the name of a series. It equals the limit for a document ID. The name and
 	// the ID must fit together into the key of a table row.

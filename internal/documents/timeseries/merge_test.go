@@ -295,6 +295,8 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	}
 }
 
+// The invalid increments have a value that is not finite, a tag, no values, no replica name, or a
+// replica name of 250 bytes, which with its prefix exceeds TagBytesMax.
 func TestIncrement_RejectsInvalidIncrements(t *testing.T) {
 	s := timeseries.NewSeries(&memoryStore{}, timeseries.Incremental)
 	wantRejected := func(node string, e timeseries.Entry) {

@@ -94,8 +94,9 @@ func (r Rule) FirstCompleteFrame(now Instant) Instant {
 // RollupResult is the result of one call to Rule.Run.
 type RollupResult struct {
 	Change // the change to the target series
-	// start of the part of the changed range that is still to be rolled up: where the batch ended
-	// or, if no ended frame remains, the start of the current frame
+	// Next is the time from which the series is still to be rolled up. If Run stopped early to
+	// bound its work, it is the start of the first frame that Run did not process. Otherwise it is
+	// the start of the current frame, which has not ended yet.
 	Next Instant
 }
 
@@ -169,6 +170,9 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 }
 
 // removeExistingFrames removes from batch the frames in [from, until) that target already has.
+// Retention may have removed source entries of these frames, so the existing rollups must not be
+// overwritten. (mutation.RollUpRest is a deliberate bug for mutation testing, which overwrites
+// them.)
 func removeExistingFrames(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
 	if from >= until || mutation.Is(mutation.RollUpRest) {
 		return batch, nil

@@ -119,7 +119,8 @@ func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 
 // Entries that retention has removed from the source still count in the target. The rule rolls up
 // by minute, and retains entries for 90 seconds. The arguments of write and run are seconds after
-// midnight, and wantCounts lists the count (value 5) of each rollup entry in time order.
+// midnight. wantCounts lists, in time order, the number of raw entries that each rollup entry
+// summarizes, which it stores in Values[5].
 func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	source, target := timeseries.NewSeries(&memoryStore{}, timeseries.Plain), timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
@@ -172,6 +173,9 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	wantCounts(1, 2)
 }
 
+// wantRule takes the name of a series, its expected rule, a current time, and the expected cutoff
+// at that time. A zero Rule means that the series must have no rule, as for the last rollup with
+// unlimited retention, an unknown policy, and a disabled or nil configuration.
 func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{
 		policy("ByMinute", days(30), seconds(60)), policy("ByMonth", timeseries.Unlimited(), months(1)),

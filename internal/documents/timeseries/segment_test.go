@@ -339,6 +339,8 @@ func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	}
 }
 
+// FuzzDecode checks that no input makes the decoder panic, that a valid segment yields as many
+// entries as its header says, and that appending to it leaves these entries unchanged.
 func FuzzDecode(f *testing.F) {
 	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1.5, math.NaN()}, Tag: "watches/1"}, timeseries.Entry{At: start + second, Dead: true}))
 	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1}}, timeseries.Entry{At: start + second, Values: []float64{1.25}},

@@ -49,6 +49,7 @@ func lastWins(_, next Entry) Entry { return next }
 
 // overwrite combines a local write with the stored entry: the write wins. If it would lose a merge
 // against the entry that it replaces, it gets the next round, so that it wins on every replica.
+// (mutation.KeepRound is a deliberate bug for mutation testing, which omits that increment.)
 func overwrite(old, next Entry) Entry {
 	next.Round = max(next.Round, old.Round)
 	if !next.Equal(old) && winner(old, next).Equal(old) && !mutation.Is(mutation.KeepRound) {

@@ -129,10 +129,10 @@ func (v View) Count(from, to Instant) (int, error) {
 	return n, nil
 }
 
-// BatchEnd splits work on the entries before until into batches. It returns the exclusive end of
-// the first batch, which has about the given number of segments, or until if there are no more
-// segments than that. The batch is extended while its segments all start at the same time, which is
-// possible in an incremental series, so that its time range is never empty.
+// BatchEnd splits work on the entries before cutoff into batches. It returns the exclusive end of
+// the first batch, which has about the given number of segments. If there are no more segments than
+// that, it returns cutoff. The batch is extended while its segments all start at the same time,
+// which is possible in an incremental series, so that its time range is never empty.
 func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
 	first, n := until, 0
 	for f, err := range v.segments(InstantMin, until-1) {
@@ -237,9 +237,10 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	return at, err == nil && remaining < max(n, 1), err
 }
 
-// countBackward counts up to remaining distinct times of live entries, from the end of s. earliest
-// is the earliest time counted so far, which is not counted again; it is meaningless if noneCounted
-// is set. countBackward returns the updated values of earliest and remaining.
+// countBackward counts the distinct times of live entries from the end of s. It decrements the
+// argument remaining for each, and stops at 0. The argument earliest is the earliest time counted
+// so far, which is not counted again; it is meaningless if noneCounted is set. countBackward
+// returns the updated values of earliest and remaining.
 func (v View) countBackward(s Segment, earliest Instant, remaining int, noneCounted bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {

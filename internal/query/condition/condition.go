@@ -125,6 +125,8 @@ func (b *builder) exactCondition(c *rql.Exact) predicate {
 	return pred
 }
 
+// call returns the predicate for a condition that consists of a call of a declared function, as in
+// "filter isLate(o)". Once a call has failed for a document, no further function is called for it.
 func (b *builder) call(c *rql.Test) predicate {
 	if b.scope.Call == nil {
 		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
@@ -174,15 +176,14 @@ func (b *builder) fail(err error) {
 	}
 }
 
-// check records err if it is not nil.
+// check is equivalent to fail. It is used for the result of a validation, which is usually nil.
 func (b *builder) check(err error) {
 	if err != nil {
 		b.fail(err)
 	}
 }
 
-// reject records an *InvalidError that describes the problem and what to write instead. It returns
-// a predicate that never holds, for the caller to return as a placeholder.
+// reject records an *InvalidError that describes the problem and what to write instead.
 func (b *builder) reject(at rql.Pos, what, instead string) predicate {
 	b.fail(&InvalidError{at, what, instead})
 	return never

@@ -52,6 +52,8 @@ func newChecker(t *testing.T, doc string) func(want bool, where string, params .
 
 const yes, no = true, false
 
+// Big is 2^53+1, which an int64 holds exactly and a float64 does not. Huge is 2^64-1, which is too
+// large for an int64 and is therefore rounded to a float64, whose text is 18446744073709552000.
 func TestHolds_Numbers(t *testing.T) {
 	check := newChecker(t, `{"Total":12.5,"Count":7,"Whole":7.0,"Big":9007199254740993,"Huge":18446744073709551615,"Small":1e-7,"Text":"7","Zero":-0.0}`)
 	check(yes, "Total > 12") // numbers compare by value, regardless of notation
@@ -169,6 +171,9 @@ func TestHolds_BooleanOperators(t *testing.T) {
 	check(no, "false")
 }
 
+// The test replaces the declared function f with a stub. The arguments of check are the result and
+// the error that the stub returns, and whether the condition must then hold. The condition negates
+// f.
 func TestHolds_DeclaredFunctions(t *testing.T) {
 	q, err := rql.Parse("declare function f(o) { return true; } from Orders as o where o.A = 1 and not f(o)")
 	if err != nil {

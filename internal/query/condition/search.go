@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// search returns a predicate that holds if the field contains any of the words or, with the
-// operator "and", all of them.
+// search returns the predicate for search(field, words). It holds if the field contains any of the
+// words or, with the operator "and", all of them.
 func (b *builder) search(c *rql.Search) predicate {
 	f := b.field(c.Field)
 	words := text.Default().Search(Words(b.value(c.Terms)))

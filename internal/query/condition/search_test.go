@@ -22,6 +22,8 @@ func TestHolds_Search(t *testing.T) {
 	check(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
 }
 
+// The last argument of proximity(…) is the largest number of other words, including stop words,
+// that may be between the search terms.
 func TestHolds_Proximity(t *testing.T) {
 	check := newChecker(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
 	check(yes, "proximity(search(Notes, 'red fox'), 1) and proximity(search(Notes, 'fox red hen'), 1)")
@@ -30,6 +32,9 @@ func TestHolds_Proximity(t *testing.T) {
 	check(no, "proximity(search(Notes, 'owl fox'), 100) or proximity(search(Notes, 'the'), 100)")
 }
 
+// The last argument of fuzzy(…) is the minimum similarity, which is 1 minus the edit distance
+// divided by the length of the shorter text. "three hause" is two edits away from the 10 characters
+// of "tree house", so their similarity is exactly 0.8.
 func TestHolds_Fuzzy(t *testing.T) {
 	check := newChecker(t, `{"Name":["Tree house",null],"N":12}`)
 	check(yes, "fuzzy(Name = 'three hause', 0.8) and exact(fuzzy(Name = 'Tree house', 1)) and fuzzy(N = '13', 0.5)")

@@ -28,8 +28,9 @@ func (s *Shape) OnGlobe() *Shape {
 }
 
 // unwrapLongitudes returns path with longitudes that continue beyond ±180 degrees instead of
-// wrapping around. If the path does not cross the antimeridian, or is a ring around a pole (closed,
-// but with a net offset), it returns path unchanged and crosses is false.
+// wrapping around. It returns path unchanged, and crosses is false, if the path does not cross the
+// antimeridian or is a ring around a pole. Such a ring is recognized because, once unwrapped, it
+// would end 360 degrees away from its start.
 func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 	offset := 0.0
 	var out []Point

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Within reports whether a is entirely within b, including its boundary. Each part of a must be
-// within a single part of b.
+// Within reports whether a is entirely within b. The boundary of b counts as part of b. Each part
+// of a must be within a single part of b.
 func (s Space) Within(a, b *Shape) bool {
 	return !slices.ContainsFunc(a.parts, func(p part) bool {
 		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.partWithin(&p, &q) })
@@ -20,7 +20,7 @@ func (s Space) Intersects(a, b *Shape) bool {
 	})
 }
 
-// ContainsPoint reports whether shape contains the point, including its boundary.
+// ContainsPoint reports whether pt is inside shape or on the boundary of shape.
 func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
 	for i := range shape.parts {
 		p := &shape.parts[i]

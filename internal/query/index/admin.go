@@ -10,7 +10,8 @@ import (
 )
 
 // definition returns the definition that is shown to users. For an auto-index, it describes the
-// indexed fields and cannot be used to create an index.
+// indexed fields and cannot be used to create an index. For the zero spec, whose definition is not
+// known, it has only the type TypeFaulty.
 func (s *spec) definition() *Definition {
 	switch {
 	case s.static != nil:

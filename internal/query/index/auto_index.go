@@ -35,10 +35,10 @@ func newAutoDefinition(req Requirements) *AutoDefinition {
 }
 
 // canonical returns r in a form in which equivalent requirements are identical: fields are sorted
-// by name and have no duplicates. A Search or Exact field, or a group by key, also supports plain
-// comparisons, so the Plain field for the same path is dropped, unless it is needed for
-// suggestions. Requirements with GroupBy always get a Count field, which costs nothing and may
-// serve a later query.
+// by name and have no duplicates. An index with a Search or Exact field, or a group by key, always
+// indexes that path for plain comparisons too, so the Plain field for the same path is dropped,
+// unless it is needed for suggestions. Requirements with GroupBy always get a Count field, which
+// costs nothing and may serve a later query.
 func (r Requirements) canonical() Requirements {
 	c := Requirements{Collection: r.Collection, GroupBy: slices.Clone(r.GroupBy)}
 	if len(r.GroupBy) > 0 {

@@ -127,8 +127,9 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 	return m.entries[:], nil
 }
 
-// metadataPath is the prefix of metadata paths. The metadata also has fields that the server
-// maintains and that are not in the stored body.
+// metadataPath is the prefix of metadata paths. Such a path is resolved in the result of
+// entry.MapContext.Metadata and not in the stored body, because the body lacks the metadata fields
+// that the server maintains.
 const metadataPath = "@metadata."
 
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }

@@ -33,16 +33,23 @@ type batch struct {
 	itemCount    int  // number of items processed so far
 	entries      []entry.Entry
 	failures     []Failure
-	references   []itemReferences  // references of the mapped items, if maps load other documents
-	remap        map[string]string // the position of each remap, by target; see setRemap
-	indexTx      *storage.ReadTx   // the state of the index before this batch
-	extensions   extensionState    // see extension_items.go
-	pipeline     pipelinedWriter   // see pipeline.go
+	references   []itemReferences // references of the mapped items, if maps load other documents
+	// how far the batch has come in mapping the items that depend on each changed document,
+	// compare-exchange value or series; see setRemap
+	remap      map[string]string
+	indexTx    *storage.ReadTx // the state of the index before this batch
+	extensions extensionState  // see extension_items.go
+	pipeline   pipelinedWriter // see pipeline.go
 
 	onMapped func(document string, entries []entry.Entry) // if set, receives the output of the maps
 
-	storedExchangeIndex uint64 // the value of Index.storedExchangeIndex after this batch; see compare_exchange.go
-	indexedExchange     uint64 // all compare-exchange changes up to this number are indexed or irrelevant
+	// the number of the last indexed compare-exchange change, which the batch commits to metaTree;
+	// see compare_exchange.go
+	storedExchangeIndex uint64
+	// indexedExchange is a number up to which all compare-exchange changes are indexed or
+	// irrelevant. Unlike storedExchangeIndex, it is not stored, and it also advances if no value
+	// has changed.
+	indexedExchange uint64
 }
 
 func (x *Index) newBatch() *batch {

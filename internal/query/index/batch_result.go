@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// publishBatch makes the outcome of a committed batch visible to waiters and subscribers.
+// publishBatch makes the outcome of a committed batch visible to waiters and subscribers. It also
+// marks the index as built if the batch has caught up, and puts the index into the Error state if
+// too many documents or groups have failed.
 func (x *Index) publishBatch(b *batch) {
 	mapped := b.next.maps.attempts - x.progress.maps.attempts
 	x.set.mapped.Add(mapped)

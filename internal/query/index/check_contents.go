@@ -38,7 +38,7 @@ func CheckContents(tx storage.Tx) iter.Seq[error] {
 func IsRemovedDirectory(name string) bool { return strings.HasSuffix(name, removedSuffix) }
 
 // checkMetadata decodes the values that opening the index reads. Like the other parts of
-// CheckContents, it may yield nil.
+// CheckContents, it may yield nil for a check that passes.
 func checkMetadata(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		if _, ok := tx.Tree(metaTree); !ok {

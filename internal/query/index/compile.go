@@ -95,7 +95,8 @@ type compiler struct {
 	reduce func(text string, p *program) (reduce.Function, error)
 }
 
-// selectCompiler returns the compiler for the language of d.
+// selectCompiler returns the compiler for the language of d: C# for TypeMap and TypeMapReduce, and
+// JavaScript otherwise.
 func (s *Set) selectCompiler(d *Definition) (compiler, error) {
 	switch {
 	case d.Type == TypeMap || d.Type == TypeMapReduce:
@@ -175,8 +176,9 @@ const (
 	gramMaxSetting = "Indexing.Analyzers.NGram.MaxGram"
 )
 
-// ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d: the
-// built-in analyzer for the default gram lengths, 2 to 6, and a recipe otherwise.
+// ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d. For the
+// default gram lengths, 2 to 6, that is the name of the built-in analyzer. For other lengths it is
+// a text.Recipe as a string, which can be used in place of a name.
 func (d *Definition) ngramAnalyzer() (string, error) {
 	bounds := [2]int{2, 6}
 	for i, setting := range []string{gramMinSetting, gramMaxSetting} {

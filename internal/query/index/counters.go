@@ -13,8 +13,11 @@ import (
 )
 
 // mapDocumentCounters compares the counters of a document with the indexed ones, maps the counters
-// that differ, and removes the entries of counters that no longer exist. document is a lowercase
-// ID. A batch reads one snapshot, so it does this at most once per document.
+// that differ, and removes the entries of counters that no longer exist. A batch reads one
+// snapshot, so it does this at most once per document.
+//
+// The parameter document is a lowercase ID. Followed by a zero byte, it is the common prefix of the
+// item keys of the document's counters; see extensionItemsTree.
 func (b *batch) mapDocumentCounters(ctx context.Context, document string) error {
 	if b.extensions.fullyMapped[document] {
 		return nil

@@ -64,6 +64,10 @@ type (
 )
 
 // Values of the enumerations.
+//
+// StateIdle is reported for an auto-index that has not been queried for a long time. TypeMap and
+// TypeMapReduce are definitions in C#. TypeFaulty is reported for an index whose definition is not
+// known, because it could not be read from the index's files.
 const (
 	LockNone   LockMode = "Unlock"
 	LockIgnore LockMode = "LockedIgnore" // changes are silently ignored

@@ -10,6 +10,8 @@
 // A user defines a static index, and the server defines an auto-index when a query needs one. The
 // definitions of both are in the database record, which is the database's configuration in the
 // cluster state. A spec is a definition of either kind, and a program is a compiled spec (spec.go).
+// The desired specs are the specs for which the Set should have an index. Clients, in this package,
+// include RavenDB's client libraries, which determine the JSON formats and some limits.
 //
 // A definition has one or more maps. A map is a function that turns an item into index entries. An
 // item is a document, or an extension item: a counter or a time series segment. The items that a
@@ -20,25 +22,30 @@
 // # Indexing
 //
 // Index.run (index.go) is the indexing loop. A batch (batch.go) takes a snapshot of the documents,
-// reads the changes since the previous batch, and runs the maps on them. It commits the resulting
-// entries together with its progress, in one transaction of the index's own storage environment.
-// After a crash at any point, the index therefore repeats at most one batch.
+// reads the changes since the previous batch, and runs the maps on them. The index's sink (sink.go)
+// buffers the resulting entries. The batch commits them together with its progress, in one
+// transaction of the index's own storage environment. After a crash at any point, the index
+// therefore repeats at most one batch. The progress (progress.go) has a cursor for each collection:
+// the etags up to which the collection's documents and tombstones have been processed.
 //
 // The loop sleeps until Set.Notify reports a write to one of its collections. The notification is
-// only a hint; the etags in progress.go determine what remains to be indexed.
+// only a hint; the etags in the progress determine what remains to be indexed.
 //
 // Maps may run on counters or time series segments instead of documents (extension_items.go). They
 // may load other documents (references.go) and compare-exchange values (compare_exchange.go), and
-// are run again when those change. Reduce results can also be written out as documents (output.go,
-// output_references.go).
+// are run again when those change; this is called a remap. Reduce results can also be written to a
+// collection as output documents (output.go, output_references.go).
 //
-// An index holds back the tombstones that it still needs (follower.go). All others may be purged.
+// An index prevents the tombstones that it still needs from being purged (follower.go). All others
+// may be purged.
 //
 // # Life cycle
 //
 // When a definition changes, the old index continues to serve queries while its replacement is
-// built side by side, in a directory of its own (directory.go). The replacement takes over once it
-// has caught up.
+// built side by side, in a directory of its own (directory.go). Meanwhile the replacement is listed
+// with ReplacementPrefix before its name (listed.go). It takes over once it has caught up. An index
+// that was replaced or deleted is retired: it is no longer listed, and waits to be closed and to
+// have its files deleted.
 //
 // Fields that no document has are kept out of auto-indexes (absent_fields.go), or get a short-lived
 // provisional index on this node only (provisional.go). A temporary index is something else: an

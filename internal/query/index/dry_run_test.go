@@ -46,6 +46,8 @@ func (db *testDatabase) dryRunLines(d *index.Definition, sample index.Sample) (l
 	return lines
 }
 
+// A dry run returns the entries, reduce results and failures of the sample. It creates no index,
+// and writes nothing to the output collection Made.
 func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": `{"Company":"c/1","N":1}`})
@@ -126,6 +128,8 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 	}))
 }
 
+// The entry of o/1 has 3 MiB, which exceeds dryRunBytesMax, so o/2 is not mapped. The line "1
+// Bytes" means that one document was mapped and that the run ended with EndBytes.
 func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})

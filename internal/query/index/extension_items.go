@@ -201,7 +201,9 @@ func (b *batch) mapDocumentExtensions(ctx context.Context, d docstore.Document) 
 	return b.mapDocumentSeries(ctx, d, document)
 }
 
-// remapExtensionItem maps an item again because a document that it loaded has changed.
+// remapExtensionItem maps an item again because a document that it loaded has changed. id is an
+// extensionItemID, which contains only a hash of the item key, so the key is read from the start of
+// the item's value in linksTree.
 func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 	tree, _ := b.indexTx.Tree(linksTree)
 	value, _, err := tree.Get([]byte(id))
@@ -211,7 +213,9 @@ func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 	r := decoder{src: value}
 	itemKey := r.text()
 	document, name, segment := splitItemKey(itemKey)
-	if b.extensions.emptied[document] { // if the document was recreated, all of its items are mapped with it
+	// This batch has removed all items of the document. If the document was recreated, they are
+	// mapped together with it.
+	if b.extensions.emptied[document] {
 		return nil
 	}
 	d, ok, err := b.x.mapCtx.getUntracked(document)

@@ -38,7 +38,8 @@ func (s *Set) Followers(documentsTx storage.Tx) (list []Follower, known bool, er
 
 // tombstoneHorizon returns the etag after which the index still needs tombstones. It needs only the
 // unprocessed tombstones of the collections that it follows, so an idle or disabled index does not
-// hold back tombstones of other collections. lastEtag is the last etag in documentsTx.
+// prevent the tombstones of other collections from being purged. lastEtag is the last etag in
+// documentsTx.
 //
 // The caller must have opened documentsTx before the call. A batch that starts afterwards then has
 // a snapshot that is at least as new, and so never needs an earlier tombstone.
@@ -46,8 +47,8 @@ func (x *Index) tombstoneHorizon(documentsTx storage.Tx, lastEtag int64) (int64,
 	x.mu.Lock()
 	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag
 	x.mu.Unlock()
-	// The cursors are unknown, or the running batch may add cursors for more collections. Hold back
-	// the unindexed tombstones of all collections.
+	// The cursors are unknown, or the running batch may add cursors for more collections. The index
+	// may therefore need the unindexed tombstones of any collection.
 	if p == nil || inBatch {
 		return min(indexedEtag, lastEtag), nil
 	}

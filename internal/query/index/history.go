@@ -35,7 +35,7 @@ type Step uint8
 const (
 	StepRemove Step = iota // process tombstones
 	StepRefer              // find changed documents and compare-exchange values that maps have loaded
-	StepRead               // read documents; sampled and extrapolated
+	StepRead               // read documents; the time is estimated from a sample of the reads
 	StepMap
 	StepReduce
 	StepWrite  // write entries to the trees

@@ -10,7 +10,8 @@ import (
 )
 
 // runTwoBatches builds a map-reduce index that has two map results per order and fails for an order
-// with N = 0. It then deletes one order.
+// with N = 0. The first batch maps 10 orders, one of which fails. The second processes the deletion
+// of one order.
 func runTwoBatches(db *testDatabase) *index.Index {
 	db.t.Helper()
 	orders := map[string]string{"o/0": `{"N":0}`}
@@ -29,8 +30,8 @@ func runTwoBatches(db *testDatabase) *index.Index {
 	return x
 }
 
-// The clock advances on each read, so that every step takes some time, and the two batches together
-// take too long to be merged into one record.
+// The clock advances each time it is read, so that every step takes some time, and the two batches
+// together take too long to be merged into one record.
 func TestHistory_RecordsBatchStats(t *testing.T) {
 	db := openDatabase(t)
 	db.clockStep.Store(int64(20 * time.Millisecond))
@@ -59,7 +60,8 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 entries, 2 groups")
 }
 
-// The clock does not advance, so the two batches are merged into one record.
+// The clock does not advance, so the two batches are merged into one record, with Batches = 2,
+// Mapped = 10 and Removed = 1.
 func TestHistory_MergesSmallBatches(t *testing.T) {
 	db := openDatabase(t)
 	x := runTwoBatches(db)
@@ -72,6 +74,8 @@ func TestHistory_MergesSmallBatches(t *testing.T) {
 	}
 }
 
+// In an auto map-reduce index, each order line counts as an entry. Two orders with four lines for
+// two products give one record with Mapped = 2, Entries = 4 and Groups = 2.
 func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	db := openDatabase(t)
 	req := index.Requirements{Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}

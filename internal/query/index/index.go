@@ -16,8 +16,9 @@ import (
 // Index is an open index: a storage environment with the entries, and a loop that keeps them up to
 // date. It is safe for concurrent use.
 type Index struct {
-	set        *Set
-	spec       atomic.Pointer[spec] // replaced only by a spec with the same contentKey, as when the priority changes
+	set *Set
+	// replaced only by a spec with the same contentKey, as when the priority changes
+	spec       atomic.Pointer[spec]
 	dir        string
 	log        *slog.Logger
 	program    *program
@@ -40,11 +41,11 @@ type Index struct {
 	mapCtx        mapContext
 	progress      *progress // written with mu held, so other goroutines may read it under mu
 	hasReferences bool      // the maps have loaded other documents
-	outputCleaned bool      // see removeStaleOutput
+	outputCleaned bool      // no output documents of previous indexes remain; see removeLeftoverOutput
 	// number of the last indexed compare-exchange change, as committed to metaTree
 	storedExchangeIndex uint64
-	urgent              bool          // see setUrgent
-	backoff             time.Duration // see waitToRetry
+	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
+	backoff             time.Duration // the latest wait after a temporary error; 0 after a successful batch
 
 	isReplacement atomic.Bool // the index is waiting to replace the one with the same name
 	// every write wakes the loop: the maps read all collections, or load other documents

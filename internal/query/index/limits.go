@@ -19,8 +19,8 @@ const (
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
 	// queries see no new entries.
 	batchTimeMax = time.Second
-	// clockCheckInterval is the number of documents between two clock checks, except at the start
-	// of a batch.
+	// clockCheckInterval is the number of items between two checks whether a batch has exceeded
+	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
 	// HistoryMax is the number of records in the history of an index, about 250 bytes each.
@@ -28,9 +28,10 @@ const (
 	HistoryMax        = 256
 	mergedDurationMax = 100 * time.Millisecond
 
-	// dryRunsMax limits the number of concurrent dry runs and point-in-time builds; a dry run uses
-	// a CPU and a few MiB. dryRunTimeMax limits the maps of a dry run, and separately its reduce.
-	// dryRunBytesMax limits the returned entries, and separately the returned reduce results.
+	// inMemoryBuildsMax limits the number of concurrent dry runs and point-in-time builds; a dry
+	// run uses a CPU and a few MiB. dryRunTimeMax limits the time for the maps of a dry run, and
+	// separately for its reduce. dryRunBytesMax limits the returned entries, and separately the
+	// returned reduce results.
 	dryRunsMax     = 2
 	dryRunTimeMax  = 5 * time.Second
 	dryRunBytesMax = 2 << 20

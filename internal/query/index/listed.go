@@ -44,8 +44,8 @@ func (x Listed) Definition() *Definition {
 	return d
 }
 
-// Environment returns the storage environment of the index, for inspection. env is nil if it could
-// not be opened.
+// Environment returns the listed name of the index, the name of its directory, and its storage
+// environment, for inspection. env is nil if it could not be opened.
 func (x Listed) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
 // Stats is like Index.Stats with the listed name.

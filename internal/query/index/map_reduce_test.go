@@ -37,7 +37,7 @@ type testDatabase struct {
 func (db *testDatabase) View(fn func(tx *storage.ReadTx) error) error { return db.env.View(fn) }
 func (db *testDatabase) Store() *bundle.Store                         { return db.store }
 
-// WriteOutput stores the documents and signals outputWrites.
+// WriteOutput stores the documents, wakes all indexes, and signals outputWrites.
 func (db *testDatabase) WriteOutput(_ context.Context, docs []index.OutputDocument) error {
 	err := db.env.Update(func(tx *storage.WriteTx) (err error) {
 		for _, d := range docs {
@@ -111,7 +111,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// put stores documents by ID. An empty text deletes the document.
+// put stores documents by ID. An empty text deletes the document. put then wakes all indexes, by
+// passing an empty collection name to Set.Notify.
 func (db *testDatabase) put(collection string, documents map[string]string) {
 	db.t.Helper()
 	must(db.t, db.env.Update(func(tx *storage.WriteTx) error {

@@ -37,10 +37,14 @@ func (s *Set) storageOptions(dir string) storage.Options {
 // database.
 var errMismatch = errors.New("the index is of other documents")
 
-// openIndex opens the index in dir with the spec sp. The caller passes a zero sp for an index that
-// is about to be replaced; its spec is then read from the directory.
+// openIndex opens the index in dir with the spec sp, and starts its loop. The caller passes a zero
+// sp for an index that is about to be replaced; its spec is then read from the directory. If the
+// index in dir does not match the documents (errMismatch), openIndex deletes it and starts with an
+// empty one.
 //
-// If opening fails, openIndex still returns an Index, which reports the error to every query.
+// If opening fails, openIndex still returns an Index, which reports the error to every query. It
+// also logs the error, unless the error is transient and the previous attempt to open dir failed
+// with a transient error too.
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), statusChanged: make(chan struct{}),

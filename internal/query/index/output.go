@@ -106,7 +106,7 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 }
 
 // writePendingOutput writes one batch of pending output documents or, if none are pending, calls
-// removeStaleOutput. more reports that further work may remain.
+// removeLeftoverOutput. more reports that further work may remain.
 func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 	if x.program.output == "" || x.isReplacement.Load() {
 		return false, nil
@@ -179,8 +179,8 @@ func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (
 	return finishOutputDocument(text[:len(text)-1], x.program.output)
 }
 
-// removeStaleOutput deletes one batch of the documents that previous indexes left in this index's
-// output collections and that this index does not produce. Once it finds none, it records
+// removeLeftoverOutput deletes one batch of the documents that previous indexes left in this
+// index's output collections and that this index does not produce. Once it finds none, it records
 // outputCleanedKey and does nothing from then on.
 func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 	if x.outputCleaned || !x.Built() {
@@ -212,7 +212,7 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 	return false, x.env.Update(func(tx *storage.WriteTx) error { return putMeta(tx, outputCleanedKey, []byte{1}) })
 }
 
-// findStaleOutput returns deletes for up to outputBatchMax documents in the collection that were
+// findLeftoverOutput returns deletes for up to outputBatchMax documents in the collection that were
 // written by an index, but for which isOwn reports false.
 func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
 	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {

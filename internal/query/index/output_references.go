@@ -103,8 +103,9 @@ func outputRefKey(refID, outputID string) []byte {
 	return append(append([]byte(foldName(refID)), 0), outputID...)
 }
 
-// moveOutputRef moves the entry for an output document from one reference document to another, and
-// queues both reference documents to be rewritten. An empty reference ID means no document.
+// moveOutputRef records in outputRefsTree that an output document is now listed by the reference
+// document newRefID instead of oldRefID, and queues both reference documents to be rewritten. An
+// empty reference ID means no document.
 func moveOutputRef(tx *storage.WriteTx, outputID, oldRefID, newRefID string) error {
 	if oldRefID == newRefID {
 		return nil

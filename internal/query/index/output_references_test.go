@@ -125,6 +125,8 @@ func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
 	}
 }
 
+// wantError cuts the bare definition out of daysRecord, and replaces its pattern for reference
+// documents with the given one.
 func TestOutputReferences_RejectInvalidPatterns(t *testing.T) {
 	db := openDatabase(t)
 	wantError := func(pattern, want string) {

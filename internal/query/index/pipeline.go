@@ -24,9 +24,9 @@ type pipelinedWriter struct {
 	panicValue any   // panic from writing a chunk; read it only after writing.Wait
 }
 
-// flushChunk hands the buffered entries to the writing goroutine if there are enough of them. It
-// does nothing for a map-reduce index, which reduces once per batch, or for a low-priority index,
-// which stays on one CPU.
+// flushChunkIfFull hands the buffered entries to the writing goroutine if there are enough of them
+// for a chunk. It does nothing for a map-reduce index, which reduces once per batch, or for a
+// low-priority index, which stays on one CPU.
 func (b *batch) flushChunk() (err error) {
 	x, w := b.x, &b.pipeline
 	sink, ok := x.sink.(mapSink)
@@ -52,8 +52,8 @@ func (b *batch) flushChunk() (err error) {
 // if necessary.
 func (w *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
 	if w.writing.Wait(); w.panicValue != nil {
-		// Re-panic in the batch's goroutine. If that serves a request, the panic then fails only
-		// the request and not the process.
+		// Re-panic in the batch's goroutine. A point-in-time build runs its batches in the
+		// goroutine of a request, where the panic then fails only the request and not the process.
 		panic(w.panicValue)
 	}
 	if w.tx == nil && w.err == nil {

@@ -10,9 +10,9 @@ import (
 )
 
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
-// reads from documents, which may be an older snapshot. The index has a file system of its own, so
-// the name of its directory is arbitrary. s.mu is acquired because storageOptions uses
-// Options.Rand.
+// reads the documents from documentSource, which may provide an older snapshot. The index has a
+// file system of its own, so the name of its directory is arbitrary. s.mu is acquired because
+// storageOptions uses Options.Rand.
 func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 	private := &Set{opts: s.opts, store: s.store}
 	private.opts.Documents, private.opts.Changes = documents, nil
@@ -29,10 +29,11 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 }
 
 // OpenSnapshotAt is like OpenSnapshot for a point in time: the result has exactly the entries that
-// the definition produces from documents, which is a snapshot of the database. Usually these are
-// the current entries of the index. If the index's sources have changed since, or the index does
-// not catch up in time, the documents are indexed again in memory. If that exceeds its time or size
-// limit, the error is a *PointInTimeError. Compare-exchange values are always the current ones.
+// the definition produces from the documents in documentsTx, a snapshot of the database. Usually
+// these are the current entries of the index. If the index's sources have changed since that
+// snapshot, or the index does not catch up in time, the documents are indexed again in memory. If
+// that exceeds its time or size limit, the error is a *PointInTimeError. Compare-exchange values
+// are always the current ones.
 func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (*Snapshot, error) {
 	lastEtag, err := x.set.store.LastEtag(documents)
 	if err != nil {
@@ -86,8 +87,8 @@ func (sn *Snapshot) sourcesChangedAfter(lastEtag int64) (changed bool, err error
 	return changed, err
 }
 
-// buildPointInTime indexes documents in memory and returns a snapshot of the result. The index is
-// freed when the snapshot is closed.
+// buildPointInTime indexes the documents of documentsTx in memory and returns a snapshot of the
+// result. The index is freed when the snapshot is closed.
 func (s *Set) buildPointInTime(ctx context.Context, sp spec, documents *storage.ReadTx) (*Snapshot, error) {
 	select {
 	case s.inMemorySlots <- struct{}{}:

@@ -65,7 +65,8 @@ func TestOpenSnapshotAt_MatchesOlderSnapshot(t *testing.T) {
 	}
 }
 
-// A point-in-time build that is too large for one query is rejected.
+// A point-in-time build that is too large for one query is rejected. The first query needs no
+// build, because nothing has changed since its snapshot.
 func TestOpenSnapshotAt_EnforcesSizeLimit(t *testing.T) {
 	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PointInTimeBytesMax = 1, 1 })
 	defer db.close()

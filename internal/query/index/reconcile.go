@@ -126,8 +126,9 @@ func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 		// reset, an index and its replacement have the same definition.
 		if x.spec.Load().contentKey() == sp.contentKey() {
 			x.updateSpec(sp)
-			// If only the entry.Version differs, the index needs a replacement, but not while it is
-			// disabled.
+			// If only the entry.Version differs, the index needs a replacement. None is created
+			// while the index is disabled, because the replacement would be disabled too and would
+			// never be built.
 			satisfied = satisfied || x.matchesSpec(sp) || sp.disabled()
 		}
 	}
@@ -291,7 +292,7 @@ func (s *Set) replaceLocked(indexes []*Index, x *Index) []*Index {
 		return other == old && old != nil
 	})
 	x.isReplacement.Store(false)
-	x.wake() // its output documents were held back until now
+	x.wake() // a replacement writes no output documents, so x may have some pending
 	s.publish(indexes)
 	s.publishEvent(changes.IndexReplaced, x.Name())
 	if old != nil {

@@ -21,17 +21,18 @@ const (
 	Plain  FieldKind = iota // case-insensitive comparisons and orderings
 	Exact                   // case-sensitive comparisons
 	Search                  // full-text search
-	Point                   // a location; Path holds the latitude and Longitude the longitude
-	WKT                     // a location or shape, as a WKT string
-	Count                   // the number of documents in a group; has no path
-	Sum                     // the sum of the numbers at Path in a group
+	// a location; Path is the path of the latitude, and Longitude is the path of the longitude
+	Point
+	WKT   // a location or shape, as a WKT string
+	Count // the number of documents in a group; has no path
+	Sum   // the sum of the numbers at Path in a group
 )
 
 // RequiredField is an index field that a query uses.
 type RequiredField struct {
 	Kind        FieldKind
 	Path        string // path in the document, in the syntax of jsondoc.Value.Walk
-	Longitude   string // only for Point
+	Longitude   string // path of the longitude; only for Point
 	Positions   bool   // only for Search: term positions are needed, as for highlighting
 	Suggestions bool   // terms are looked up by similar spelling
 }
@@ -55,7 +56,9 @@ func (f RequiredField) Name() string {
 		return "spatial.wkt(" + f.Path + ")"
 	case Count:
 		return "Count"
-	case Sum: // the summed path may also be a group by key, whose field is named after the path
+	case Sum:
+		// The path alone would not be a unique name: the same path may also be a group by key,
+		// whose field is named after the path.
 		return "sum(" + f.Path + ")"
 	default:
 		return f.Path

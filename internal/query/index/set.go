@@ -94,19 +94,20 @@ type Set struct {
 
 	mu             sync.Mutex // held while indexes are opened, closed and removed; acquired before Index.mu
 	closed         bool
-	opened         bool            // ApplyDefinitions has been called
-	lastGeneration int             // the highest generation of any directory
-	retired        []*Index        // waiting to be deleted
-	desired        map[string]spec // by lowercase name
-	dropped        map[string]bool // lowercase names of the provisional indexes that were dropped as unused
-	analyzers      customAnalyzers
+	opened         bool     // ApplyDefinitions has been called
+	lastGeneration int      // the highest generation of any directory
+	retired        []*Index // waiting to be deleted
+	// the specs for which indexes should exist, by lowercase name; see reconcileLocked
+	desired   map[string]spec
+	dropped   map[string]bool // lowercase names of the provisional indexes that were dropped as unused
+	analyzers customAnalyzers
 }
 
 // indexList is an immutable list of the open indexes. Every change publishes a new one.
 type indexList struct {
-	all          []*Index            // sorted by name
+	all          []*Index            // sorted by listed name; see Index.listedName
 	listed       []Listed            // the same indexes with their listed names
-	byName       map[string]*Index   // by lowercase name
+	byName       map[string]*Index   // by lowercase listed name
 	byCollection map[string][]*Index // by lowercase collection: the indexes that a write to it wakes
 }
 
@@ -201,7 +202,7 @@ func (s *Set) ForCollections(collections []string) (list []*Index) {
 	return list
 }
 
-// publish makes indexes the current list of indexes.
+// publishList sorts the given indexes, and replaces s.list with a list of them.
 func (s *Set) publish(indexes []*Index) {
 	l := &indexList{all: indexes, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
 	slices.SortFunc(indexes, func(a, b *Index) int { return strings.Compare(foldName(a.listedName()), foldName(b.listedName())) })

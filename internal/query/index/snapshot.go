@@ -56,8 +56,9 @@ func (sn *Snapshot) OnExtensions() bool {
 	return sn.index.program.kind != entry.Documents && !sn.IsMapReduce()
 }
 
-// Fields returns the names of all fields that entries can have. It returns nil if the index has
-// dynamic fields, and for an auto-index, which is chosen by the fields that it has.
+// Fields returns the names of all fields that entries can have, against which the caller can check
+// the fields of a query. It returns nil if the index has dynamic fields, and also for an
+// auto-index, which needs no such check because it was chosen for the fields of the query.
 func (sn *Snapshot) Fields() []string {
 	if p := sn.index.program; !p.dynamic && sn.index.spec.Load().static != nil {
 		return p.fields
@@ -93,8 +94,8 @@ func (sn *Snapshot) Inspector() *reduce.Inspector {
 // Close releases the snapshot and invalidates everything that was read from it.
 func (sn *Snapshot) Close() { sn.tx.Close() }
 
-// IsStale reports whether documents, a snapshot of the database, has changes that the index has not
-// processed. documents must have been opened after the index snapshot.
+// IsStale reports whether documentsTx, a snapshot of the database, has changes that the index has
+// not processed. documentsTx must have been opened after the index snapshot.
 func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil

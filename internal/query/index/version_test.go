@@ -50,7 +50,7 @@ func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	db.wantLines(listedNames(t, db.indexes.All()), "A", "ReplacementOf/A")
 }
 
-// An index that an earlier version built serves queries until it has been rebuilt.
+// An index that was built with another entry.Version serves queries until it has been rebuilt.
 func TestOpen_RebuildsIndexesOfOtherVersions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`

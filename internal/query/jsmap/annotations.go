@@ -38,8 +38,9 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
 	return v, annots, nil
 }
 
-// parseWrapper adds the annotations of one wrapper object to a. A field with a computed name always
-// gets options, even if they are empty, because dynamic fields must carry their own.
+// parseWrapper adds the annotations of one wrapper object to a. A field that createField names
+// always gets options, even if they are empty, because a non-nil entry.Field.Options marks a
+// dynamic field: one whose name is computed while the map runs.
 func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	if name, ok := v.Field("$name"); ok {
 		a.name = name.Str()

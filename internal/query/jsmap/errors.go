@@ -14,7 +14,7 @@ type CompileError struct {
 	Msg        string // without the position
 	Hint       string // how to fix it; may be empty
 	SourceName string // name of the additional source that has the error; empty for a map or reduce
-	Source     string // the whole text
+	Source     string // the whole text that Pos refers to: the map, the reduce or that additional source
 }
 
 func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
@@ -54,5 +54,6 @@ func (e *MapError) Error() string {
 	return e.Position + ": " + e.Msg
 }
 
-// Unwrap returns the error of the script engine.
+// Unwrap returns the underlying error, which is usually from the script engine, or nil if there is
+// none.
 func (e *MapError) Unwrap() error { return e.cause }

@@ -24,7 +24,9 @@ func (mapContextError) Kind() fault.Kind { return fault.Internal }
 
 // Call runs the host function with the given name. Each function reads from the entry.MapContext,
 // and returns null if there is nothing to read. The first argument is a document ID or, for
-// cmpxchg, the key of a compare-exchange value.
+// cmpxchg, the key of a compare-exchange value. The second is the name of the attachment for
+// attachmentContent, and the collection that the document must be in for load and noTracking.load.
+// These two differ as entry.MapContext.Load and Peek do.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	id := stringArg(args, 0)
 	var v script.Value

@@ -56,7 +56,7 @@ func (m *Map) Source() entry.Source { return m.source }
 // Fields returns the field names that appear literally in the map's text.
 func (m *Map) Fields() []string { return m.shape.fields }
 
-// Dynamic reports whether entries can also have other fields.
+// Dynamic reports whether entries can also have fields that Fields does not list.
 func (m *Map) Dynamic() bool { return m.shape.dynamic }
 
 // Close does nothing: runtimes belong to the engine.

@@ -10,7 +10,8 @@ import (
 )
 
 // nativeMap is a fast path that runs the most common maps without the script engine. They return an
-// object of paths and constants, or one such object for each item of an array:
+// object whose values are constants or property paths, or one such object for each element of an
+// array:
 //
 //	u => ({ Name: u.Name, City: u.Address.City })
 //	o => o.Lines.map(l => ({ Product: l.Product, Company: o.Company }))
@@ -18,13 +19,14 @@ import (
 // If a path needs more than lookups in objects, as name.length does, the document is left to the
 // engine.
 type nativeMap struct {
-	arrayPath []string // path to the array whose items are mapped; nil if the map returns a single object
+	arrayPath []string // path to the array whose elements are mapped; nil if the map returns a single object
 	fields    []nativeField
 }
 
-// nativeField is a field of the result. Its value is constant or, if constant is null, the value at
-// path. The path starts at the argument of the innermost function. In a map over an array, that is
-// the current element, and fromDocument is set for a path that starts at the document instead.
+// nativeField is a field of the result. If nativeField.constant is not null, the field always has
+// that value. Otherwise it has the value at nativeField.path, which starts at the argument of the
+// innermost function. In a map over an array, that argument is the current element, and
+// fromDocument is set for a path that starts at the document instead.
 type nativeField struct {
 	name         string
 	path         []string
@@ -46,7 +48,8 @@ func compileNativeMap(function []javascript.Token) *nativeMap {
 	n := &nativeMap{}
 	if hasBlock {
 		p.expect("return")
-		// a line break after return ends the statement
+		// In JavaScript, a line break after the keyword "return" ends the statement, so such a
+		// function returns nothing.
 		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
 	documentParam := ""
@@ -119,8 +122,8 @@ func (p *nativeParser) parseFunctionHead() (param string, hasBlock bool) {
 	return t.Text, p.accept("{")
 }
 
-// inheritedNames lists the properties that every object inherits, for which a field lookup is not
-// enough.
+// inheritedNames lists the properties that every JavaScript object inherits. A script sees them
+// even in a document that has no such field, so the fast path rejects paths that name them.
 var inheritedNames = []string{
 	"constructor", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "toLocaleString", "toString", "valueOf", "__proto__",
 }

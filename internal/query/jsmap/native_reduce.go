@@ -19,7 +19,9 @@ import (
 //		Count: g.values.reduce((a, v) => a + v.Count, 0),
 //	}))
 type nativeReduce struct {
-	keys   []nativeField // paths in a row; a single key without a name if the key is not an object
+	// where each row has the values of its key; a single element without a name if the key is not
+	// an object
+	keys   []nativeField
 	fields []reducedField
 }
 

@@ -76,8 +76,8 @@ func TestReduce_AcceptsManyRows(t *testing.T) {
 	}
 }
 
-// Each case compiles the same reduce, with the fields a and n, for other maps. It gives part of the
-// expected error text, or "<nil>" for success.
+// Each case compiles its own maps, and then the same reduce, which has the fields a and n. The
+// second argument of wantError is part of the expected error text, or "<nil>" for success.
 func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	engine := newEngine(t)
 	wantError := func(text, want string) {
@@ -98,7 +98,8 @@ func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	wantError(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }
 
-// The analysis of a definition runs before the engine parses it, so it sees unclosed brackets.
+// The analysis of a definition (static_analysis.go) runs before the engine has parsed it, so it
+// must cope with unclosed brackets. Each truncated text gives an error, not a panic.
 func TestCompile_RejectsTruncatedDefinitions(t *testing.T) {
 	const mapText = `map('C', x => { return { a: x.a, 'n': [1], ...x.b }; })`
 	const reduceText = `groupBy(x => x.a).aggregate(g => ({ a: g.key, 'n': g.values.reduce((a, v) => a + v.n, 0) }))`

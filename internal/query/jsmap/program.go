@@ -104,7 +104,8 @@ func (p *program) locate(line, col int) (sourcePart part, partLine, partCol int)
 	return sourcePart, partLine, max(1, sourcePart.OriginalColumn(partLine, col))
 }
 
-// mapError converts an error of a run to a *MapError if it is specific to the document. It returns
+// mapError converts an error from running a map or a reduce to a *MapError if it is specific to the
+// input: the script threw an exception, exceeded a limit or returned an invalid result. It returns
 // other errors unchanged.
 func (p *program) mapError(err error) error {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// rewrite converts a lenient definition to standard JavaScript. Definitions are written for an
-// engine in which a property of null or undefined is undefined, and which tolerates a missing comma
-// at the end of a line. rewrite therefore turns o.a.b into o?.a?.b and inserts the commas. Line
-// numbers are preserved.
+// rewrite converts a lenient definition to standard JavaScript. Definitions that were written for
+// RavenDB rely on two things that the engine does not allow: a property of null or undefined is
+// undefined, and the comma after an object property may be missing at the end of a line. rewrite
+// therefore turns o.a.b into o?.a?.b and inserts the commas. Line numbers are preserved.
 
 func rewrite(text string) script.RewrittenSource {
 	inserted := append(missingCommas(javascript.Tokens(text)), script.OptionalChains(text)...)

@@ -21,8 +21,9 @@ func TestRewrite_InsertsOptionalChainsAndCommas(t *testing.T) {
 	wantRewritten(`load(x.y, 'C').z`, `load(x?.y, 'C')?.z`)
 	wantRewritten(`(a || b).c`, `(a || b)?.c`)
 
-	// The target of an assignment cannot use optional chaining, but the operand of a comparison
-	// can.
+	// JavaScript forbids optional chaining in the target of an assignment, in the constructor of a
+	// "new" expression and in the tag of a template literal. The operand of a comparison can use
+	// it.
 	wantRewritten(`a.b.c = d.e`, `a.b.c = d?.e`)
 	wantRewritten(`a.b[x.y] /= 2; a.b++; --a.b; a.b == c.d; a.b >= 1`, `a.b[x?.y] /= 2; a.b++; --a.b; a?.b == c?.d; a?.b >= 1`)
 	wantRewritten(`new A.B(c.d).e`, `new A.B(c?.d).e`)

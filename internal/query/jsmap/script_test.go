@@ -28,8 +28,8 @@ func newEngine(t testing.TB) *script.Engine {
 }
 
 // TestCompile_Scripts runs the cases in testdata/map_*.txt. For each map, the expected result has a
-// line with its source and its fields, followed by its entries. With the flag -update, which
-// package entrytest looks up, the test rewrites the expected results.
+// line with the items that it reads (entry.Source) and its fields, followed by its entries. With
+// the flag -update, which package entrytest looks up, the test rewrites the expected results.
 func TestCompile_Scripts(t *testing.T) {
 	engine := newEngine(t)
 	entrytest.Run(t, "testdata/map_*.txt", func(t testing.TB, c entrytest.Case) string {

@@ -59,9 +59,10 @@ func closingBracket(tokens []javascript.Token, i int) int {
 	return len(tokens)
 }
 
-// parseMapCall parses the call whose token "map" is at index i. The arguments are the name of a
-// collection, for counters and time series optionally their name, and a function. The function is
-// either written in place, or is a single token such as the name of a function.
+// parseMapCall parses the call whose name "map" is tokens[i]. The arguments are the name of a
+// collection and a function. In counters.map and timeSeries.map, the collection is optional, and
+// the name of a counter or time series may follow it. The function is either written in place, or
+// is a single token such as the name of a function.
 func parseMapCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 	call := mapCall{}
 	if i > 1 && tokens[i-1].Is(".") {

@@ -159,7 +159,8 @@ func (p *analyzerParser) parseMember(class string) {
 	}
 }
 
-// parseBaseCall parses the base(…) call of a constructor.
+// parseBaseCall parses the base(…) call of a constructor, and records a set of words among its
+// arguments in p.stopWords.
 func (p *analyzerParser) parseBaseCall() {
 	p.expectName("base")
 	for _, v := range p.evalArguments() {
@@ -169,8 +170,8 @@ func (p *analyzerParser) parseBaseCall() {
 	}
 }
 
-// parseParameters parses the parameters of a method. The parameter of type TextReader is the text
-// to analyze.
+// parseParameters parses the parameters of a method, and declares them in p.vars. The parameter of
+// type TextReader is the text to analyze.
 func (p *analyzerParser) parseParameters() {
 	p.expect("(", "")
 	for p.err == nil && !p.accept(")") {
@@ -229,7 +230,7 @@ func (p *analyzerParser) evalBody(start parser) (result analyzerValue) {
 	return result
 }
 
-// parseStatement parses a declaration or an assignment.
+// parseStatement parses a declaration or an assignment, and stores the variable's value in p.vars.
 func (p *analyzerParser) parseStatement() {
 	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
 	if p.acceptWord("this") {

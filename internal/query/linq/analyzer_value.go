@@ -13,13 +13,14 @@ import (
 type analyzerValueKind uint8
 
 const (
-	otherExpr    analyzerValueKind = iota // an irrelevant value, such as the parameter with the field's name
-	readerExpr                            // the text to analyze
-	streamExpr                            // a token stream
-	wordSetExpr                           // a set of words
-	numberExpr                            // a number, or a boolean as 0 or 1
-	stringExpr                            // a string, or the name of an enum constant such as a Lucene version
-	analyzerExpr                          // an analyzer, with its recipe
+	// a value that does not affect the recipe, such as the parameter fieldName of TokenStream
+	otherExpr    analyzerValueKind = iota
+	readerExpr                     // the text to analyze
+	streamExpr                     // a token stream
+	wordSetExpr                    // a set of words
+	numberExpr                     // a number, or a boolean as 0 or 1
+	stringExpr                     // a string, or the name of an enum constant such as a Lucene version
+	analyzerExpr                   // an analyzer, with its recipe
 )
 
 // analyzerValue is the symbolic value of an expression in an analyzer class.
@@ -122,7 +123,8 @@ func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 	return analyzerValue{}
 }
 
-// newWordSet returns the set of the words in all values.
+// newWordSet returns the set of the strings and word sets among values. If one of the values is the
+// set of default English stop words, it returns that set alone.
 func newWordSet(values []analyzerValue) analyzerValue {
 	set := analyzerValue{kind: wordSetExpr, words: []string{}}
 	for _, v := range values {
@@ -144,7 +146,8 @@ func (p *analyzerParser) evalArguments() []analyzerValue {
 	return p.evalList(")")
 }
 
-// evalList evaluates comma-separated expressions, and consumes the closing token end.
+// evalList evaluates comma-separated expressions up to the closing bracket given in end, which it
+// consumes.
 func (p *analyzerParser) evalList(end string) (list []analyzerValue) {
 	for p.err == nil && !p.accept(end) {
 		if p.tok.kind == tokenName && p.peek().is(":") {
@@ -159,7 +162,8 @@ func (p *analyzerParser) evalList(end string) (list []analyzerValue) {
 	return list
 }
 
-// newObject parses the expression after new: a type with arguments, or with words in braces.
+// newObject parses and evaluates what follows the keyword "new": a type with constructor arguments,
+// with a list of words in braces, or with both.
 func (p *analyzerParser) newObject() analyzerValue {
 	off, typ := p.tok.off, "[]"
 	if !p.tok.is("[") {
@@ -182,7 +186,8 @@ func (p *analyzerParser) newObject() analyzerValue {
 }
 
 // construct evaluates a constructor call. Any array or generic collection is taken as a set of
-// words.
+// words. A TokenStreamComponents, which CreateComponents returns, evaluates to its last argument,
+// the stream with all its filters.
 func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) analyzerValue {
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return newWordSet(args)
@@ -302,8 +307,8 @@ func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step
 	}
 }
 
-// stopFilter builds the step for StopFilter. A true after the word set is Lucene's ignoreCase,
-// which is accepted only if the stream is already lowercase.
+// stopFilter builds the step for StopFilter. The boolean argument after the word set is Lucene's
+// ignoreCase, which may be true only if the stream is already lowercase.
 func stopFilter(args []analyzerValue) (*terms.Step, string) {
 	for i, v := range args {
 		if v.kind != wordSetExpr {

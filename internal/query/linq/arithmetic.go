@@ -77,8 +77,9 @@ func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), 
 	return v
 }
 
-// add returns a + b for two numbers. The fast path applies unless the int64 sum overflows, which
-// shows as a sum that moves away from x in the wrong direction.
+// add returns a + b for two numbers. The fast path adds their coefficients x and y as int64 values,
+// and applies unless that overflows. Without an overflow, the sum is greater than x exactly if y is
+// positive.
 func add(a, b value) value {
 	if x, y, scale, ok := alignScales(a, b); ok {
 		if sum := x + y; (sum > x) == (y > 0) {
@@ -168,7 +169,8 @@ func fractionDigits(rem, y int64) int {
 	return -1
 }
 
-// remainder returns a % b. b must not be zero.
+// remainder returns a % b. b must not be zero. As in divide and ratio, the fast path excludes the
+// divisor -1.
 func remainder(a, b value) value {
 	if x, y, scale, ok := alignScales(a, b); ok && y != -1 {
 		v := decimalValue(x%y, scale)

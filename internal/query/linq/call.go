@@ -119,8 +119,9 @@ func (c *compiler) className(n node) (string, bool) {
 	return name.name, !bound
 }
 
-// isEnumerable reports whether a class has the list methods as static functions. Clients generate
-// DynamicEnumerable.
+// isEnumerable reports whether a class has the list methods as static functions, as in
+// Enumerable.Sum(x) for x.Sum(). The name DynamicEnumerable occurs in the definitions that client
+// libraries generate.
 func isEnumerable(class string) bool {
 	return class == "Enumerable" || class == "DynamicEnumerable" || class == "Queryable"
 }

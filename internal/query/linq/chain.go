@@ -90,8 +90,9 @@ func (c *compiler) appendMethod(off pos, m *memberNode, lambdas []*lambdaNode) [
 	return append(result, clause{pos: off, kind: selectClause, value: item})
 }
 
-// appendGroupBy appends the clauses for GroupBy. selectors holds the optional element selector and
-// result selector.
+// appendGroupBy appends the clauses for GroupBy to result. selectors holds the optional element
+// selector, x => …, and the optional result selector, (key, group) => …. Each selector names its
+// own parameters, so let clauses bind those names to the item and to the group's key.
 func appendGroupBy(off pos, result []clause, key *lambdaNode, selectors []*lambdaNode) []clause {
 	group := clause{pos: off, kind: groupClause, key: key.body, value: &nameNode{off, key.params[0]}}
 	if len(selectors) > 0 && len(selectors[0].params) == 1 {
@@ -107,8 +108,10 @@ func appendGroupBy(off pos, result []clause, key *lambdaNode, selectors []*lambd
 	return append(result, clause{pos: off, kind: selectClause, value: resultSelector.body})
 }
 
-// appendSelectMany appends the clauses for SelectMany, which iterates over inner for each item.
-// resultSelector holds the optional result selector.
+// appendSelectMany appends the clauses for SelectMany to result. For each item, the query continues
+// with the clauses in inner, which iterate over the list that the first lambda returns.
+// resultSelector holds the optional result selector, (item, innerItem) => …, whose first parameter
+// a let clause binds to the outer item.
 func appendSelectMany(off pos, result, inner []clause, item node, resultSelector []*lambdaNode) []clause {
 	result = append(result, inner...)
 	if len(resultSelector) == 0 {

@@ -23,11 +23,12 @@ type compiler struct {
 	inReduce bool      // the text is a reduce, which sees rows instead of documents
 }
 
-// binding is the meaning of a name: either a variable, or a virtual object whose members are
-// bindings themselves.
+// binding is the meaning of a name: either a variable, whose value is in run.vars[slot], or a
+// virtual object whose members are bindings themselves.
 //
-// Virtual objects come from select new { a, b } in the middle of a chain, which C# compilers
-// generate for each let and from. They are resolved at compile time, and cost nothing at run time.
+// Virtual objects come from a "select new { a, b }" in the middle of a method chain, which C#
+// compilers generate for each "let" or "from" clause of a query. They are resolved at compile time,
+// and cost nothing at run time.
 type binding struct {
 	name    string
 	slot    int

@@ -9,7 +9,8 @@ import (
 // conversion converts a value to another type. ok is false if that is not possible.
 type conversion func(v value) (value, bool)
 
-// lookupConversion returns the conversion to a C# type.
+// lookupConversion returns the conversion to a C# type. A nullable type such as int? has the same
+// conversion as int.
 func lookupConversion(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
 	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":

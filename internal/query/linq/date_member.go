@@ -60,8 +60,8 @@ func derivedDateMember(v value, name string) (value, bool) {
 	return value{}, false
 }
 
-// enumText, as the scale of a string value, marks an enum constant: text is its name, and num its
-// number.
+// enumText, in value.scale of a string, marks an enum constant such as DayOfWeek.Monday. value.text
+// is then the constant's name, and value.num its number.
 const enumText int8 = 1
 
 // withWeekdays adds the constants of DayOfWeek to table.

@@ -6,7 +6,7 @@ import (
 )
 
 // parseExact implements DateTime.ParseExact, which parses its first argument with the layout in its
-// second. It is the inverse of formatDate.
+// second. It is the inverse of formatDate. A year, month or day that the layout lacks is 1.
 func parseExact(c call) value {
 	if c.this().isNull() {
 		return value{}

@@ -1,18 +1,22 @@
 // Package linq runs index definitions that are written in C#. It implements the subset of LINQ
 // queries and expressions that clients send.
 //
-// Start at Compile (map.go) and CompileReduce (reduce.go). The text is split into tokens
-// (lexer.go), parsed into a tree (parser.go, tree.go), and compiled to Go closures (compile.go)
-// that operate on dynamically typed values (value.go). One evaluation, for a document or for a
-// group of rows, is called a run (run.go). Parameters named off are byte offsets in the text, for
-// the positions of errors.
+// Start at Compile (map.go) and CompileReduce (reduce.go). A map turns a document into index
+// entries. In a map-reduce index these are called rows, and a reduce combines the rows that have
+// the same key. The text of a map or reduce is split into tokens (lexer.go), parsed into a tree
+// (parser.go, tree.go), and compiled to Go closures (compile.go) that operate on dynamically typed
+// values. value.go lists their kinds, such as text, decimal and date. One evaluation, for a
+// document or for a group of rows, is called a run (run.go). Code "fails the run" by recording an
+// error in it. Parameters named off are byte offsets in the text, for the positions of errors.
 //
 // A method chain is first converted to the equivalent query (chain.go). A query is a pipeline that
 // each item passes through (pipeline.go), and that produces index entries (entries.go). The
 // callable methods are listed in tables in list.go, set_ops.go, collection.go, text.go,
 // date_method.go and field.go, and the functions in function.go, static.go and math.go. The type
-// builtin (call.go) explains the rows of these tables. number.go, date.go and span.go describe
-// numbers, dates and time spans.
+// builtin (call.go) explains how to read these tables. In the comments of their implementations,
+// "the receiver" and "the argument" are those of the C# call, such as x and y in x.Take(y), not
+// those of the Go function. number.go, date.go and span.go describe numbers, dates and time spans.
+// The last two are counted in ticks of 100 nanoseconds.
 //
 // There is no .NET runtime. Anything that would need one fails to compile, as does any unknown
 // name, so a definition that is accepted can run.

@@ -50,9 +50,9 @@ func (b *entryBuilder) allocFields(n int) []entry.Field {
 	return b.fields[used : used : used+n]
 }
 
-// add appends field f with value v to row, the fields of the entry that is being built, and returns
-// the extended row. A missing value adds no field. A computed value is only queued, and finish
-// assigns it.
+// add appends field f with value v to entryFields, the fields of the entry that is being built, and
+// returns the extended slice. A missing value adds no field. A computed value is only queued, and
+// finish assigns it.
 func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
@@ -157,9 +157,10 @@ func (v value) isDynamicField() bool {
 	return v.parts != nil && v.parts.field != nil && v.parts.field.name != ""
 }
 
-// addDynamicFields appends the fields from CreateField to row, the fields of the entry that is
-// being built. v is one such field, or a list of them. Values with the same name are merged into
-// one field. The parameter declared holds the fields that the map's select names literally.
+// addDynamicFields appends the fields from CreateField to entryFields, the fields of the entry that
+// is being built. v is one such field, or a list of them. Values with the same name are merged into
+// one field. The parameter declared holds the fields that are written out in the map's final
+// "select new { … }".
 func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return row
@@ -192,8 +193,8 @@ func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v valu
 	return row
 }
 
-// addNamedField adds values to the named field of row. If row already has that field, it is
-// overwritten in place. If that field is one of the declared fields, its expression is evaluated
+// addNamedField adds values to the named field in entryFields. If the field is already there, it is
+// overwritten in place. If it is also one of the declared fields, its expression is evaluated
 // again, so that its old value is kept together with the new values.
 func (r *run) addNamedField(row []entry.Field, declared []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field

@@ -118,7 +118,8 @@ func (c call) setIndexing(o *entry.Options, v value) {
 	o.Indexing, o.Stored, o.Positions = parsed.Indexing, o.Stored || parsed.Stored, o.Positions || parsed.Positions
 }
 
-// readOptions applies new CreateFieldOptions { Storage = …, Indexing = …, TermVector = … }.
+// readOptions applies v to o. v is the value of the C# expression "new CreateFieldOptions { Storage
+// = …, Indexing = …, TermVector = … }".
 func (c call) readOptions(o *entry.Options, v value) {
 	for i := range v.len() {
 		pair := v.item(i).parts.items

@@ -7,8 +7,13 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// formatNumber formats a number with a standard format such as D5, F2, N2 or P0, or with a pattern
-// such as #,##0.00.
+// formatNumber formats a number with one of .NET's standard formats, or with a pattern such as
+// #,##0.00. A standard format is a letter in either case, with an optional precision:
+//   - D5 is an integer with at least 5 digits.
+//   - F2 has 2 fractional digits, which is also the default for F, N and P.
+//   - N2 is like F2, with thousands separators.
+//   - P0 is a percentage without fractional digits.
+//   - G is the default format.
 func formatNumber(v value, layout string) (string, bool) {
 	precision, err := strconv.Atoi(layout[1:])
 	if err != nil && layout[1:] != "" || precision < 0 || precision > 100 {

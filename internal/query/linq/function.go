@@ -188,8 +188,8 @@ func recurse(c call) value {
 	return listValue(items)
 }
 
-// asJSON returns an object for iterating over its properties. For a document, it omits the
-// metadata.
+// asJSON implements AsJson, which definitions call to iterate over the properties of an object. It
+// returns its argument unchanged, except that it omits the metadata of a document.
 func asJSON(c call) value {
 	v := c.this()
 	if v.kind != object || v.parts == nil || v.parts.id == "" {

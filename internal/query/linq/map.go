@@ -83,8 +83,8 @@ func (m *Map) PerSource() []entry.Map {
 	return maps
 }
 
-// planClauses compiles all clauses except the last. The name of the first clause becomes variable
-// 0, the item.
+// planClauses compiles all clauses except the last, which must be a select. The first clause only
+// names the input. Its name becomes variable 0, in which Map stores the item that it maps.
 func (c *compiler) planClauses(clauses []clause) *planner {
 	last := len(clauses) - 1
 	if last == 0 || clauses[last].kind != selectClause {
@@ -105,8 +105,8 @@ func (c *compiler) planClauses(clauses []clause) *planner {
 	return p
 }
 
-// outputs compiles the final select. It returns the fields of an entry, and the boost of the whole
-// entry.
+// outputs compiles the final select. It returns the fields of an entry. If the select has the form
+// "new { … }.Boost(x)", it also returns x, the boost of the whole entry.
 func (c *compiler) outputs(last clause) (fields []outputField, boost eval) {
 	n := last.value
 	for {
@@ -159,7 +159,7 @@ func (m *Map) Source() entry.Source { return m.source }
 // Fields returns the field names that appear literally in the map.
 func (m *Map) Fields() []string { return m.fieldNames }
 
-// Dynamic reports whether entries can also have other fields.
+// Dynamic reports whether entries can also have fields that Fields does not list.
 func (m *Map) Dynamic() bool { return m.dynamic }
 
 // Close does nothing, because a Map holds only memory.

@@ -6,8 +6,8 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// mathFunctions are the functions of the class Math. The rounding functions keep numbers exact, and
-// the others compute in float64.
+// mathFunctions are the functions of the class Math. Abs, Sign, Min, Max, Clamp and the rounding
+// functions keep numbers exact. The others compute in float64.
 var mathFunctions = map[string]builtin{
 	"Abs": {"v", func(c call) value {
 		return c.applyNumeric(func(v value) value {
@@ -97,8 +97,9 @@ var roundings = map[string]dec.Rounding{
 	"ToPositiveInfinity": dec.Up,
 }
 
-// round rounds to the given number of fractional digits, or to an integer. By default, halves are
-// rounded to even, as in .NET.
+// round implements Math.Round. Its optional arguments are the number of fractional digits, by
+// default 0, and a constant of MidpointRounding. By default, halves are rounded to even, as in
+// .NET.
 func round(c call) value {
 	places, mode := int64(0), dec.ToEven
 	for i := 1; i < len(c.args); i++ {

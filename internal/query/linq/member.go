@@ -91,6 +91,8 @@ func (r *run) member(v value, m memberName) value {
 	return found
 }
 
+// listMember returns a member of a list: its Count or Length or, if the list is a group from a
+// grouping, the group's Key.
 func listMember(v value, name string) value {
 	switch name {
 	case "Count", "Length":

@@ -8,12 +8,14 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// Numbers are exact within the range of .NET's decimal. Numbers of up to 18 digits, which is nearly
-// all, have kind decimal, and longer ones have kind wideDecimal. Anything beyond that is a float64.
+// Numbers are exact within the range of .NET's decimal type, which dec.Decimal implements. A number
+// has one of three kinds (value.kind). Numbers of up to 18 digits, which is nearly all, have the
+// kind decimal, and longer ones have the kind wideDecimal. Anything beyond that range has the kind
+// double, and is a float64.
 //
-// The kind is the representation, and is independent of the C# type (numberType). So 0.1 + 0.2 is
-// 0.3 whatever the C# type. The type only determines what happens to a result that cannot be
-// represented exactly.
+// The kind is the representation, and is independent of the C# type (numberType): an int or a
+// double of C# usually has the kind decimal too. So 0.1 + 0.2 is 0.3 whatever the C# type. The type
+// only determines what happens to a result that cannot be represented exactly.
 
 // numberType is the C# type of a number. The result of an operation has the greater type of its
 // operands. The constants start at -1, so that the zero value is decimalType.

@@ -112,7 +112,8 @@ func (r *run) calculate(off int, a, b value, fn func(a, b value) value) value {
 	return r.checkFinite(off, fn(a, b))
 }
 
-// bareNull returns a null or missing value of v's kind, without v's link to a document.
+// bareNull returns a null or missing value of v's kind, and drops everything else, such as
+// value.json, which may point into a document.
 func bareNull(v value) value { return value{kind: v.kind} }
 
 // checkFinite returns v, or fails if v is NaN or infinite, which JSON cannot represent.

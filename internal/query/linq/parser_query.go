@@ -61,8 +61,9 @@ func (p *parser) clause() []clause {
 	return nil
 }
 
-// fromClause parses "from name in value". A type may precede the name, which shows in the token
-// after the first name: it is "<", "?", or a name other than "in".
+// fromClause parses "from name in value" or "from type name in value". The second token after
+// "from" distinguishes them: the first is a type if the second is "<", "?", or a name other than
+// "in".
 func (p *parser) fromClause(off pos) []clause {
 	p.advance()
 	c := clause{pos: off, kind: fromClause}
@@ -170,8 +171,8 @@ func (p *parser) switchExpr(value node) node {
 
 // patterns parses the pattern of one switch arm or of the operator "is", such as "1 or 2", "> 3" or
 // the wildcard _. It returns one arm for each alternative, without a result. An alternative may
-// start with a relational operator, whose level precedes additiveLevel, and otherwise tests for
-// equality.
+// start with a relational operator (those at additiveLevel - 1 in precedenceLevels), and otherwise
+// tests for equality.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {

@@ -2,7 +2,7 @@ package linq
 
 import "strings"
 
-// typeDepthMax limits the nesting of type arguments, which are only parsed to be skipped.
+// typeDepthMax limits the nesting of type arguments, and so the recursion of typeName and typeList.
 const typeDepthMax = 8
 
 // cast consumes (type) if that comes next, and returns the type. A name in parentheses counts as a

@@ -41,7 +41,7 @@ func (p *parser) nameExpr() node {
 		return &literalNode{pos(t.off), map[string]value{"null": nullValue, "true": boolValue(true), "false": boolValue(false)}[t.text]}
 	case "default":
 		return p.defaultValue(pos(t.off))
-	case "this": // this.LoadDocument is LoadDocument
+	case "this": // the prefix "this." has no effect, as in this.LoadDocument(…)
 		if p.accept(".") {
 			return p.nameExpr()
 		}
@@ -261,7 +261,9 @@ func (p *parser) field() fieldNode {
 	return f
 }
 
-// interpolated parses an interpolated string.
+// interpolated parses an interpolated string. The token's text is the raw content between the
+// quotes, which is p.text[off:end]. Placeholders are parsed in place there, so that their nodes and
+// errors have positions in the definition.
 func (p *parser) interpolated() node {
 	t := p.tok
 	n := &interpolatedNode{pos: pos(t.off)}
@@ -301,8 +303,8 @@ func cutAtPlaceholder(raw string, verbatim bool) (text string, offset int) {
 	return text, offset
 }
 
-// placeholder parses the placeholder whose expression starts at off into part, and returns the
-// offset after its closing brace.
+// placeholder parses a placeholder into part, and returns the offset after its closing brace. off
+// is the offset of its expression in p.text, and end is the offset of the string's closing quote.
 func (p *parser) placeholder(off, end int, part *partNode) int {
 	sub := parser{lexer: lexer{text: p.text[:end], off: off}, depth: p.depth}
 	sub.advance()

@@ -26,9 +26,11 @@ type barrier struct {
 	// the sort keys, or the single key of a grouping
 	keys       []eval
 	descending []bool
-	savedSlots []int // the variables that are saved with each item and restored after a sort: all that precede it
-	item       eval  // computes the element of a group; nil for a sort
-	groupSlot  int   // the variable that receives each group
+	// savedSlots lists all variables that were declared before a sort. Their values are saved with
+	// each item, and restored when the item leaves the sort.
+	savedSlots []int
+	item       eval // for a grouping, computes the element x in "group x by key"; nil for a sort
+	groupSlot  int  // the variable that receives each group
 	next       *pipeline
 }
 
@@ -217,7 +219,9 @@ func (p *planner) bind(name string, n node) binding {
 	return binding{name: name, slot: p.slots - 1}
 }
 
-// subquery compiles a query that is nested in an expression. Its value is a list.
+// subquery compiles a query that is nested in an expression. Its value is a list. A query that ends
+// in "group x by key" is compiled like "group x by key into g select g", with a name for g that no
+// definition can use.
 func (c *compiler) subquery(n *queryNode) expr {
 	scopeLen := len(c.scope)
 	p := c.newPlanner()

@@ -15,10 +15,12 @@ import (
 type Reduce struct {
 	fieldNames []string
 
-	before      *pipeline     // the clauses before the grouping, which are usually empty
+	// before holds the clauses before the grouping, of which there are usually none. It is run for
+	// a row only to set the variables of its let clauses.
+	before      *pipeline
 	keys        []outputField // the expressions that compute the key of a row
 	keyIsObject bool          // the key is an object such as new { r.A, r.B }, and keys has one element per member
-	item        eval          // computes the element of a group; nil for the row itself
+	item        eval          // computes the element x in "group x by key"; nil if x is the row itself
 
 	groupSlot int // slot of the group variable
 	// the clauses between the grouping and the final select
@@ -65,6 +67,10 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 }
 
 // compile compiles the clauses. clauses[groupIndex] is the group clause.
+//
+// The clauses before it see the row, which is variable 0, and those after it see only the group.
+// Each part has its own planner. The planner's base is 0, so that an intermediate select hides all
+// earlier names, including that of the row or the group.
 func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	row := clauses[0].name
 	c.declare(row)

@@ -25,8 +25,8 @@ type run struct {
 	stringBytes int // bytes of the strings created so far
 
 	stack []value // arguments of the calls in progress
-	// a stack for the results of the nested queries in progress, and for the items that barriers
-	// collect
+	// a stack for the results of the nested queries in progress, and for the items that a sort or a
+	// grouping buffers; see barrier
 	results []value
 
 	item    parts // the current document's ID and other attributes
@@ -39,7 +39,8 @@ func (r *run) reset(ctx context.Context, mapCtx entry.MapContext) {
 	r.builder.reset()
 }
 
-// fail ends the run with an error that is specific to the document.
+// fail records an error that is specific to the document, unless the run already has an error, and
+// returns a missing value. Evaluation continues until a loop or a call checks r.err.
 func (r *run) fail(off int, format string, args ...any) value {
 	if r.err == nil {
 		r.err = &MapError{Pos: position(r.text, off), Msg: fmt.Sprintf(format, args...)}

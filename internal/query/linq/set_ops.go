@@ -80,7 +80,8 @@ func (c call) joinTable() map[string][]value {
 	return byKey
 }
 
-// joinLists calls the third lambda for each pair of items with equal keys.
+// joinLists implements Join. The first lambda computes the keys of the receiver's items, and the
+// second those of the argument's items. The third is called for each pair of items with equal keys.
 func joinLists(c call) value {
 	all, byKey := []value{}, c.joinTable()
 	for _, v := range c.items() {
@@ -94,7 +95,8 @@ func joinLists(c call) value {
 	return listValue(all)
 }
 
-// groupJoin calls the third lambda for each item, with the list of its matching items.
+// groupJoin implements GroupJoin. It is like joinLists, but calls the third lambda once for each
+// item of the receiver, with the list of its matching items.
 func groupJoin(c call) value {
 	all, byKey := c.items(), c.joinTable()
 	for i, v := range all {

@@ -7,8 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// sources returns the sources that n, the start of a map, reads: a single one, or one for each
-// collection named in docs.WhereEntityIs.
+// sources returns the input of a map. An entry.Source selects the documents, counters or time
+// series of one collection or of all. n is the expression that the map starts with, such as
+// docs.Users. It denotes a single source, except that docs.WhereEntityIs(…) denotes one for each
+// collection that it names.
 func (c *compiler) sources(n node) []entry.Source {
 	call, m := c.methodCall(n)
 	if call == nil || m.name != "WhereEntityIs" {

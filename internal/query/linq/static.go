@@ -4,7 +4,9 @@ import (
 	"strings"
 )
 
-// statics holds the supported static functions of .NET classes.
+// statics holds the supported static functions of .NET classes, by class and function name. The
+// type builtin explains the signatures. The optional arguments of the Parse, ParseExact and Convert
+// functions, such as a culture, are accepted and ignored.
 var statics = withClasses(map[string]builtin{
 	"Enumerable.Range":  {"vv", numberRange},
 	"Enumerable.Repeat": {"vv", repeatValue},

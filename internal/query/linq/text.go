@@ -63,7 +63,8 @@ var textMethods = map[string]builtin{
 	"ParseDouble":  {"V", func(c call) value { return c.parseOrDefault(false) }},
 }
 
-// textArg returns the i-th argument as a string. Null yields "".
+// textArg returns c.arg(i) as a string, so that textArg(0) is the receiver of a method. Null yields
+// "".
 func (c call) textArg(i int) string { return formatOrEmpty(c.arg(i), "") }
 
 // stringResult returns s, or a missing value if the receiver is null or missing.
@@ -222,8 +223,9 @@ func (c call) testStrings(fn func(a, b string) bool) value {
 	return boolValue(fn(a, b))
 }
 
-// findIndex returns the position of the argument in UTF-16 code units, or -1. Further arguments
-// give the start index and select a case-insensitive search.
+// findIndex returns the position of the argument in the receiver, in UTF-16 code units, or -1. find
+// is strings.Index or strings.LastIndex. Further arguments give the start index and select a
+// case-insensitive search.
 func (c call) findIndex(find func(s, part string) int) value {
 	if c.this().isNull() {
 		return value{}

@@ -38,7 +38,7 @@ type (
 		typ    string // the type argument; may be empty
 		args   []node
 	}
-	// objectNode is new { name = value, … }.
+	// objectNode is an object literal: "new { name = value, … }".
 	objectNode struct {
 		pos
 		fields []fieldNode
@@ -49,12 +49,12 @@ type (
 		name  string
 		value node
 	}
-	// arrayNode is new[] { item, … }.
+	// arrayNode is an array literal: "new[] { item, … }".
 	arrayNode struct {
 		pos
 		items []node
 	}
-	// newNode is new typ(args).
+	// newNode is a constructor call: "new typ(args)".
 	newNode struct {
 		pos
 		typ  string
@@ -85,14 +85,14 @@ type (
 		pos
 		test, ifTrue, ifFalse node
 	}
-	// switchNode is value switch { test => result, … }.
+	// switchNode is a switch expression: "value switch { test => result, … }".
 	switchNode struct {
 		pos
 		value node
 		arms  []armNode
 	}
 	armNode struct {
-		op     string // the operator that compares value with test; empty for the wildcard
+		op     string // the operator that compares switchNode.value with test; empty for the wildcard
 		test   node
 		result node
 	}
@@ -106,15 +106,16 @@ type (
 		value  node   // nil in the last part
 		format string // the format after a colon; may be empty
 	}
-	// queryNode is from … select …. Its clauses are in source order, and the last is a selectClause
-	// or a groupClause.
+	// queryNode is a query expression: "from … select …". Its clauses are in source order, and the
+	// last is a selectClause or a groupClause.
 	queryNode struct {
 		pos
 		clauses []clause
 	}
 )
 
-// clauseKind is the kind of a query clause.
+// clauseKind is the kind of a query clause. In the comments of its constants, name, value and key
+// are the fields of the struct clause.
 type clauseKind uint8
 
 const (

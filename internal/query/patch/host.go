@@ -19,9 +19,11 @@ import (
 // host implements the database functions for one run of a script. It records the script's reads and
 // writes in the plan.
 type host struct {
-	tx      storage.Tx
-	store   *bundle.Store
-	state   *PlanState
+	tx    storage.Tx
+	store *bundle.Store
+	state *PlanState
+	// values provides the compare-exchange values for cmpxchg. If it is nil, that function is not
+	// available.
 	values  Values
 	plan    *Plan
 	written map[string]int // index in plan.writes of each document's last write, by folded ID
@@ -68,9 +70,9 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
-// observe runs query, which reads a document extension and returns JSON, and returns its result as
-// a script value. It records the result in the plan, which stays valid only while query returns the
-// same bytes.
+// observe calls read, which reads a document extension, such as a counter, and returns JSON. It
+// returns that JSON as a script value, and also records it in the plan. The plan stays valid only
+// while read returns the same bytes.
 func (h *host) observe(query func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
 	text, err := query(h.tx, h.store)
 	if err != nil {
@@ -191,8 +193,8 @@ func (h *host) put(c call) (script.Value, error) {
 			return script.Value{}, err
 		}
 		h.plan.generatedIDs++
-		// Record a read of the ID as nonexistent, so that the plan becomes invalid if another
-		// writer takes the ID first.
+		// Record a read of the ID as nonexistent, so that the plan becomes invalid if another write
+		// creates a document with this ID first.
 		h.plan.reads = append(h.plan.reads, documentRead{id: id})
 	}
 	if id[len(id)-1] == '|' {

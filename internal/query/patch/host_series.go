@@ -93,7 +93,8 @@ func (c call) entryArgs(now time.Time) ([]timeseries.Entry, error) {
 	return []timeseries.Entry{entry}, nil
 }
 
-// rangeArgs parses the optional arguments from and to.
+// rangeArgs parses the two optional arguments that give the start and the end of a time range. A
+// bound that is missing or null leaves that end of the range open.
 func (c call) rangeArgs() (from, to timeseries.Instant, err error) {
 	if from, err = c.instantArg(0, timeseries.InstantMin); err == nil {
 		to, err = c.instantArg(1, timeseries.InstantMax)

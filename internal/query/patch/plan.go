@@ -89,7 +89,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 }
 
 // PlanScript computes the effect of a script that has no target document. The script sees input as
-// `this`, and its changes to input are discarded. The errors are the same as for Plan.
+// `this`, and its changes to input are discarded. The errors are the same as for Runner.Plan.
 func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, state *PlanState) (*Plan, error) {
 	started := time.Now()
 	p := &Plan{request: request, original: docstore.Document{Data: input}, generatedIDs: state.generatedIDs}
@@ -156,7 +156,9 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		limits.Time = max(state.TimeLeft, time.Nanosecond)
 	}
 	if p.request.IgnoreStepLimit {
-		limits.Steps = math.MaxInt32 / 2 // The engine counts steps in 32 bits, so this is practically no limit.
+		// This is practically no limit, and still fits the 32 bits in which the engine counts
+		// steps.
+		limits.Steps = math.MaxInt32 / 2
 	}
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, state: state, values: p.request.Values, plan: p, now: now}

@@ -17,7 +17,7 @@ type PlanState struct {
 	// Urgent is true if the scripts run in the writer, where all other writes wait for them; see
 	// script.Input.
 	Urgent bool
-	// Background is true if no request waits for the scripts; see script.Input.
+	// Background is true if no client is waiting for the scripts; see script.Input.
 	Background bool
 
 	generatedIDs int // number of IDs that PlanScript has generated
@@ -37,9 +37,11 @@ func (s *PlanState) RecordWrite(id string, data jsondoc.Doc) {
 
 // documentRead records the version of a document that a plan depends on.
 type documentRead struct {
-	id      string
-	etag    int64       // 0 if the document did not exist
-	pending bool        // the version is not written yet, and data identifies it instead of etag
+	id   string
+	etag int64 // 0 if the document did not exist
+	// pending is set if the version comes from an earlier write of the same command
+	// (PlanState.pending). It has no etag yet, so data identifies it.
+	pending bool
 	data    jsondoc.Doc // nil for a pending delete
 }
 
@@ -51,7 +53,8 @@ func (r *documentRead) matches(doc *docstore.Document) bool {
 	return r.etag == doc.Etag
 }
 
-// get returns a document as it will be when p is applied, and records the read in p.
+// get returns a document as it will be just before p is applied: the version that the command
+// writes earlier, if any, and otherwise the stored one. It records the read in p.
 func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
 	if len(s.pending) > 0 {
 		if data, ok := s.pending[string(foldID(id))]; ok {

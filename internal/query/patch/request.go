@@ -10,7 +10,8 @@ import (
 
 // Request describes a patch of one document.
 type Request struct {
-	ID       string
+	ID string
+	// Expected is the optimistic concurrency check on the document's change vector.
 	Expected docstore.Expected
 	// SkipMismatch selects what happens if the document does not match Expected: the patch ends
 	// with the status Skipped instead of a *docstore.ConflictError.
@@ -85,7 +86,7 @@ type Outcome struct {
 // Action is a call of a host function that writes.
 type Action struct {
 	Name string
-	Args []jsondoc.Doc // nil for undefined
+	Args []jsondoc.Doc // an element is nil if the script passed the JavaScript value undefined
 }
 
 // SizeBytes returns the approximate size of the request.

@@ -44,6 +44,8 @@ type functionSet struct {
 }
 
 var (
+	// conditionFunctions are allowed as operands in conditions, orderFunctions in the order by
+	// clause, and selectFunctions in the select clause.
 	conditionFunctions = functionSet{
 		[]valueFunction{
 			{"id", optionalAlias},
@@ -82,9 +84,12 @@ var (
 		selectFunctionHints,
 		"declare your own functions before from: declare function name(doc) { … }",
 	}
+	// shapeFunctions build, from values, the shape that a spatial function compares with.
 	shapeFunctions = functionSet{functions: []valueFunction{
 		{"spatial.circle", circleArgs}, {"spatial.wkt", wktArgs}, {"spatial.point", twoValues},
 	}}
+	// spatialFieldFunctions name the fields of a document that hold its location, and so take
+	// paths.
 	spatialFieldFunctions = functionSet{functions: []valueFunction{{"spatial.point", twoPaths}, {"spatial.wkt", onePath}}}
 )
 
@@ -214,7 +219,8 @@ func (p *parser) callArgs(sig signature) []Value {
 	return nil
 }
 
-// requiredArg parses a comma and an argument, and appends the argument to args.
+// requiredArg parses a comma and an argument, and appends the argument to args. The argument must
+// be a path if kind is fieldOperand, and may be any operand otherwise.
 func (p *parser) requiredArg(args []Value, kind operandKind) []Value {
 	p.comma()
 	if kind == fieldOperand {

@@ -90,7 +90,8 @@ func writeCorpusFile(t *testing.T, name, text string) {
 	}
 }
 
-// parseAndDump parses input and returns its canonical text and its tree, or the error.
+// parseAndDump parses input and returns its canonical text and its tree, or the error. It also
+// checks that the canonical text parses to the same tree, or that the error is well formed.
 func parseAndDump(t *testing.T, input string) string {
 	t.Helper()
 	q, err := rql.Parse(input)

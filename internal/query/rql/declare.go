@@ -56,7 +56,9 @@ func (p *parser) paramNames(allowDefaults bool) []string {
 		return nil
 	}
 	for {
-		if p.accept(tokenParam) { // Clients pass query parameters to a function under their $names.
+		// A parameter's name may start with $. Clients write "declare function f(doc, $p0)" and
+		// call f(o, $p0), so that the body can use a query parameter under its own name.
+		if p.accept(tokenParam) {
 			names = append(names, "$"+p.last.text)
 		} else {
 			names = append(names, p.ident("the name of a parameter"))

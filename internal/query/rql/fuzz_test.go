@@ -47,9 +47,9 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 	}
 }
 
-// wantPosition checks that err is a *rql.SyntaxError or a *rql.LimitError whose position is inside
-// text. A SyntaxError must also have a message, the query text, the kind fault.Invalid, and a line
-// and column that agree with its offset.
+// wantWellFormedError checks that err is a *rql.SyntaxError or a *rql.LimitError whose position is
+// inside text. A SyntaxError must also have a message, the query text, the kind fault.Invalid, and
+// a line and column that agree with its offset.
 func wantPosition(t testing.TB, text string, err error) {
 	t.Helper()
 	var pos rql.Pos

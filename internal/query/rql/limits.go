@@ -5,8 +5,8 @@ package rql
 const TextBytesMax = 4 << 20
 
 // SubscriptionBytesMax is the maximum length of a subscription's query. It is lower than
-// TextBytesMax because every node keeps the query in memory, and each of its conditions may be
-// parsed twice: as RQL and then as JavaScript.
+// TextBytesMax because every server of the cluster keeps the query in memory, and each of its
+// conditions may be parsed twice: as RQL and then as JavaScript.
 const SubscriptionBytesMax = 256 << 10
 
 // ScriptTestsMax is the maximum number of conditions in a subscription that run JavaScript. Each is
@@ -18,8 +18,8 @@ const ScriptTestsMax = 64
 // of parsing, printing and planning.
 const DepthMax = 128
 
-// excerptCharsMax is the maximum number of characters that an error shows on each side of the
-// caret, so that the line fits a terminal.
+// excerptCharsMax is the maximum number of characters that Excerpt shows on each side of the
+// position of an error, so that the line fits a terminal.
 const excerptCharsMax = 60
 
 // tokenCharsMax is the maximum number of characters of a token that an error message quotes.

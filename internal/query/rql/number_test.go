@@ -6,6 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
+// Each case gives the text of a number, the two results of Int64, and the two results of Float64.
+// If a conversion must fail, its value is not compared.
 func TestNumberLit_ConvertsToInt64AndFloat64(t *testing.T) {
 	wantConversions := func(text string, wantInt int64, wantIsInt bool, wantFloat float64, wantInRange bool) {
 		t.Helper()

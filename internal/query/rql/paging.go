@@ -1,7 +1,8 @@
 package rql
 
-// paging parses a limit or offset clause: "limit offset, size", "limit size", or "offset n" before
-// or after limit. Both clauses fill in q.Limit.
+// paging parses the rest of a limit or offset clause, as c specifies. To skip 20 results and return
+// 10, a query has either "limit 20, 10", or "limit 10" and "offset 20" in any order. Both clauses
+// fill in q.Limit.
 func (p *parser) paging(c clauseKind, pos Pos, q *Query) {
 	if q.Limit == nil {
 		q.Limit = &Limit{Pos: pos}

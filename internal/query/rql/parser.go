@@ -84,7 +84,9 @@ type parser struct {
 	allowScript  bool         // inside the where clause of a subscription, which may contain JavaScript
 	lexErr       *SyntaxError // the lexer's error for the current tokenNonRQL
 	scriptCount  int          // number of JavaScript conditions so far
-	errIsFinal   bool         // err applies whether the text is RQL or JavaScript, so do not backtrack
+	// errIsFinal is set if err applies whether the text is RQL or JavaScript. rqlOrScriptPrimary
+	// then does not backtrack to parse the condition again as JavaScript.
+	errIsFinal bool
 }
 
 // next advances to the next token. A lexical error normally stops the parser. Where JavaScript is

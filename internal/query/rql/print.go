@@ -56,7 +56,7 @@ type printer struct{ b []byte }
 func (p *printer) text(s string)   { p.b = append(p.b, s...) }
 func (p *printer) quoted(s string) { p.b = appendQuoted(p.b, s) }
 
-// name prints an alias or a source name, quoted if necessary.
+// name prints an alias or the name of a collection, quoted if necessary.
 func (p *printer) name(s string) {
 	if isPlainName(s) {
 		p.text(s)

@@ -70,8 +70,8 @@ func clauseStartedBy(t *token) clauseKind {
 	return noClause
 }
 
-// clauses parses the clauses after from, in any order and each at most once. select and update are
-// mutually exclusive.
+// clauses parses the clauses that follow the from clause, in any order and each at most once. A
+// query cannot have both a select clause and an update clause.
 func (p *parser) clauses(q *Query) {
 	var seen [clauseCount]Pos
 	for p.err == nil {

@@ -64,7 +64,9 @@ func replaceSpaces(text, separator string) string {
 	return b.String()
 }
 
-// drawQuery draws a random syntax tree. The other draw functions draw its parts.
+// drawQuery draws a random syntax tree. The other draw functions draw its parts. In them, an
+// expression such as rql.CompareOp(rapid.IntRange(0, 5).Draw(…)) draws one of the constants of that
+// type by its number.
 
 func drawQuery(t *rapid.T) *rql.Query {
 	q := &rql.Query{From: drawFrom(t)}
@@ -374,8 +376,8 @@ func drawInclude(t *rapid.T) rql.Include {
 		&rql.IncludeHighlight{Field: drawPath(t), FragmentLength: drawNumber(t), FragmentCount: drawParam(t), Options: drawParam(t)})
 }
 
-// drawSpan draws a duration in any unit except milliseconds (unit 0), which the ranges last and
-// first do not accept.
+// drawSpan draws a duration in any unit except milliseconds (unit 0), which RQL does not accept
+// after the keywords "last" and "first".
 func drawSpan(t *rapid.T) rql.Span {
 	return rql.Span{Count: rapid.IntRange(1, 99).Draw(t, "count"), Unit: rql.TimeUnit(rapid.IntRange(1, 7).Draw(t, "unit"))}
 }

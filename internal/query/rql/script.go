@@ -12,6 +12,9 @@ type Script struct {
 
 // script parses a JavaScript block. The current token is its opening brace, and the lexer is just
 // past that brace.
+//
+// To find the line and column of an error, script moves the lexer to it. The lexer cannot move
+// back, so an error at the opening brace takes the position of the current token instead.
 func (p *parser) script() *Script {
 	if p.tok.kind != tokenOpenBrace {
 		p.failExpected("'{'")

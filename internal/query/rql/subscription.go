@@ -4,7 +4,9 @@ package rql
 // and Include are set in its Query, and Where may contain ScriptTest nodes.
 type Subscription struct {
 	*Query
-	Revisions bool // (Revisions = true) follows the collection name; From.Filter is always nil
+	// Revisions is true if the option "(Revisions = true)" follows the collection name. The option
+	// is removed from From.Filter, which is therefore always nil.
+	Revisions bool
 }
 
 // ParseSubscription parses the query of a subscription. The language is RQL without the features

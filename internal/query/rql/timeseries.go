@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// timeSeries parses a time series query, up to its closing bracket. The range must directly follow
-// the source. The other clauses may appear in any order, each at most once.
+// timeSeries parses a time series query, such as "from HeartRate last 3 days select max()", up to
+// its closing bracket. The time range must directly follow the name of the series. The other
+// clauses may appear in any order, each at most once.
 func (p *parser) timeSeries() *TimeSeries {
 	t := &TimeSeries{Pos: p.tok.pos}
 	wasInSeries := p.inSeries

@@ -7,9 +7,9 @@ type tokenKind uint8
 const (
 	tokenEnd tokenKind = iota
 	tokenIdent
-	tokenString // text is the unescaped value
+	tokenString // token.text is the unescaped value
 	tokenNumber
-	tokenParam // text is the name without the $
+	tokenParam // token.text is the name without the $
 	tokenCompare
 	tokenComma
 	tokenDot

@@ -90,8 +90,9 @@ type OrderItem struct {
 	Nulls NullsOrder
 }
 
-// LoadItem is "path as alias", or "path as alias[]" if Array is true. For "$id as alias", Path is
-// nil and ID is the parameter.
+// LoadItem is one item of the load clause, which makes the document whose ID is stored at Path
+// available under Alias. It is written "path as alias", or "path as alias[]" if Array is true. For
+// "$id as alias", Path is nil and ID is the parameter that holds the document ID.
 type LoadItem struct {
 	Pos
 	Path  *Path
@@ -155,16 +156,16 @@ type IncludePath struct {
 	Path *Path
 }
 
-// IncludeCounters includes counters of each result, or of the document that Source refers to. If
-// Names is empty, it includes all counters.
+// IncludeCounters includes counters of each result or, if Source is not nil, of the document whose
+// ID the result has at that path. If Names is empty, it includes all counters.
 type IncludeCounters struct {
 	Pos
 	Source *Path
 	Names  []Value // StringLit or Param
 }
 
-// IncludeTimeSeries includes a range of a time series of each result, or of the document that
-// Source refers to.
+// IncludeTimeSeries includes a range of a time series of each result or, if Source is not nil, of
+// the document whose ID the result has at that path.
 type IncludeTimeSeries struct {
 	Pos
 	Source *Path

@@ -1,7 +1,8 @@
 package rql
 
 // Condition is a node of a where or filter clause: one of the types in this file, or a *ScriptTest.
-// Parentheses have no node; the shape of the tree expresses the grouping.
+// Parentheses have no node; the shape of the tree expresses the grouping. The conditions that are
+// nested in another one are called its terms. Only the terms of a Search are words instead.
 type Condition interface {
 	Position() Pos
 	condition()
@@ -114,7 +115,8 @@ var searchOperators = [...]string{"", "or", "and"}
 // String returns the keyword of the operator, or "" for SearchDefault.
 func (o SearchOperator) String() string { return searchOperators[o] }
 
-// Search is search(field, terms, operator).
+// Search is search(field, terms, operator), a full-text search. Terms holds the words to search
+// for.
 type Search struct {
 	Pos
 	Field    *Path
@@ -134,7 +136,8 @@ type Exact struct {
 	Term Condition
 }
 
-// Boost is boost(condition, factor).
+// Boost is boost(condition, factor), which multiplies the score of the condition's matches by
+// Factor.
 type Boost struct {
 	Pos
 	Term   Condition
@@ -157,14 +160,16 @@ type Proximity struct {
 	Distance Value
 }
 
-// Intersect is intersect(condition, condition, …).
+// Intersect is intersect(condition, condition, …). It matches a document if each condition matches
+// at least one of the document's index entries. Unlike for And, these may be different entries.
 type Intersect struct {
 	Pos
 	Terms []Condition
 }
 
-// MoreLikeThis is moreLikeThis(condition or $document, options): exactly one of Term and Document
-// is set. Options may be nil.
+// MoreLikeThis is moreLikeThis(condition or $document, options). It matches documents that are
+// similar to an example, which the condition Term selects or the parameter Document holds. Exactly
+// one of the two is set. Options may be nil.
 type MoreLikeThis struct {
 	Pos
 	Term     Condition

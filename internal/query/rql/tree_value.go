@@ -94,8 +94,8 @@ func (n *NumberLit) Float64() (float64, bool) {
 	return f, err == nil
 }
 
-// Text returns the path without quotes, as in u.roles[].role. The single quoted segment 'a.b' and
-// the two segments a.b therefore have the same text.
+// Text returns the path without quotes, as in u.roles[].role. The path 'a.b', which is one quoted
+// segment, therefore has the same text as the path a.b, which has two segments.
 func (p *Path) Text() string {
 	if len(p.Segments) == 1 && !p.Segments[0].Array && !p.Segments[0].Indexed {
 		return p.Segments[0].Name
@@ -111,12 +111,12 @@ func (p *Path) Text() string {
 	return b.String()
 }
 
-// WithoutAlias returns the path in jsondoc syntax, with a leading alias removed. alias may be
-// empty. A name is quoted if it contains a dot or a bracket that would otherwise be taken for a
-// separator.
+// WithoutAlias returns the path in the syntax of jsondoc.Value.Path, with a leading alias removed.
+// alias may be empty. A name is quoted if it contains a dot or a bracket that would otherwise be
+// taken for a separator.
 //
-// Clients quote a whole path if it contains characters other than letters, so a single quoted
-// segment is treated as a path, not as one name.
+// Client libraries put quotes around a whole path if it contains characters other than letters. If
+// p consists of one quoted segment, its text is therefore treated as a path, not as one name.
 func (p *Path) WithoutAlias(alias string) string {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted {

@@ -164,7 +164,8 @@ func (p *parser) expectCloseBracket() {
 }
 
 // isReserved reports whether the current token is a keyword that must be quoted to be a field name,
-// because it could begin a clause or an alias there. Clients quote exactly these words.
+// because without quotes it could be the start of a clause or of an alias. Client libraries quote
+// exactly these words.
 func (p *parser) isReserved() bool { return p.tok.kind == tokenIdent && isReservedWord(p.tok.text) }
 
 func isReservedWord(word string) bool {
@@ -176,7 +177,8 @@ func isReservedWord(word string) bool {
 	return false
 }
 
-// isPlainName reports whether s can be used as an alias or a source name without quotes.
+// isPlainName reports whether s can be written without quotes as an alias, or as the name of the
+// collection or index in a from clause.
 func isPlainName(s string) bool {
 	l := newLexer(s)
 	t := l.next()

@@ -27,23 +27,27 @@ type Description struct {
 
 // Field describes one path in the sampled documents.
 type Field struct {
-	// Path is the field's name in queries: names joined by dots, with "[]" after an array for its
-	// items.
+	// Path is the field's name in queries: names joined by dots. A name followed by "[]" means the
+	// items of that array, as in Lines[].Price.
 	Path  string
 	Count int // number of sampled documents that have the field
-	// Types is in order of first appearance. A document is counted once for each type that it has
-	// at Path, and the items of an array may have several.
-	Types   []TypeCount
-	Samples []json.RawMessage // distinct strings, numbers and booleans; long strings are truncated and end in "…"
+	// Types counts the documents by the JSON type (jsondoc.Kind) of the value, in order of first
+	// appearance. A document is counted once for each type that it has at Path, and the items of an
+	// array may have several.
+	Types []TypeCount
+	// Samples holds up to examplesMax example values: distinct strings, numbers and booleans. Long
+	// strings are truncated and end in "…".
+	Samples []json.RawMessage
 
-	fields       map[string]*Field // the fields of objects at this path, by name
-	items        *Field            // the items of arrays at this path
-	children     []*Field          // fields and items, in order of first appearance
-	lastDocument int               // ordinal of the last document that was counted
-	kinds        uint8             // bit set of the kinds counted for that document
+	fields map[string]*Field // the fields of objects at this path, by name
+	items  *Field            // the items of arrays at this path
+	// all children, both named fields and the one for array items, in order of first appearance
+	children     []*Field
+	lastDocument int   // ordinal of the last document that was counted
+	kinds        uint8 // bit set of the JSON types already counted for that document
 }
 
-// TypeCount is the number of sampled documents that have a value of one kind.
+// TypeCount is the number of sampled documents in which a field has a value of one JSON type.
 type TypeCount struct {
 	Kind  jsondoc.Kind
 	Count int

@@ -13,8 +13,10 @@ import (
 // Hint reports a name in a query that is probably a mistake. It is encoded as JSON, so the names of
 // its fields are part of the HTTP API.
 type Hint struct {
-	Kind       string // UnknownCollection or UnknownField
-	Name       string
+	Kind string // UnknownCollection or UnknownField
+	// Name is the name of the collection, or the path of the field, that was not found.
+	Name string
+	// Suggestion is the existing name or path that was probably meant, if there is one.
 	Suggestion string `json:",omitempty"`
 	Message    string
 }
@@ -112,7 +114,8 @@ func (p *Presence) computeHints(
 }
 
 // collectionHints returns the hint for a query on c, which has no documents. The hint suggests a
-// collection with a similar name that has documents, if there is one.
+// collection with a similar name that has documents, if there is one. There is no hint for a query
+// on all documents, nor for a name longer than pathBytesMax.
 func collectionHints(c Collection) ([]Hint, error) {
 	if c.Name == "" || len(c.Name) > pathBytesMax {
 		return nil, nil

@@ -30,7 +30,7 @@ func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) e
 // Source identifies the documents to examine.
 type Source struct {
 	Collection string          // case-insensitive; empty for all documents
-	Snapshot   *storage.ReadTx // an older snapshot, or nil for the latest
+	Snapshot   *storage.ReadTx // the snapshot to read, which need not be the latest; nil means the latest
 }
 
 // fieldKey identifies a field of a collection, with both spelled as in the query.
@@ -98,12 +98,13 @@ func (p *Presence) withCollection(source Source, fn func(Collection) error) erro
 	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: source.Collection}) })
 }
 
-// withField locks the state of a field and runs fn on it.
+// withField locks the fieldState of path and runs fn on it.
 //
-// The latest snapshot is opened after the lock is taken, so it is never older than the state. If
-// source.Snapshot has a different version of the collection, fn gets a temporary copy of only those
-// parts of the state that are also valid for older snapshots. In particular, absentUpTo is not: a
-// document that had the field may have been rewritten or deleted since.
+// The latest snapshot is opened after the lock is taken, so it is never older than the snapshots
+// whose results the fieldState records. If source.Snapshot has a different version of the
+// collection than the latest snapshot, fn gets a temporary copy of only those parts of the
+// fieldState that are also valid for older snapshots. In particular, absentUpTo is not valid for
+// them: a document that had the field may have been rewritten or deleted since.
 func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
 	field := p.getOrCreateFieldState(fieldKey{source.Collection, path})
 	select {

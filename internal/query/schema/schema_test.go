@@ -79,9 +79,9 @@ func (fx *fixture) describe(sample int) (d *schema.Description, byPath map[strin
 	return d, byPath
 }
 
-// The sample is even although the etags are not: one document, written 800 times, has used up half
-// of them. The other documents alternate between two kinds, which a sample with a fixed step would
-// not cover equally.
+// The sample is spread evenly over the documents, although their etags are unevenly distributed:
+// one document, written 800 times, has used up half of all etags. The other documents alternate
+// between two kinds, which a sample with a fixed step would not cover equally.
 func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
 	fx := newFixture(t)
 	fx.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
@@ -189,6 +189,8 @@ func (p fieldPaths) Mentions() (list []schema.Mention) {
 	return list
 }
 
+// The first call of Hints, which AllocsPerRun does not measure, reads one document and finds the
+// field. Later calls for the same query neither read documents nor allocate.
 func TestHints_CostNothingWithoutMistakes(t *testing.T) {
 	fx := newFixture(t)
 	fx.put(1, func(i int) (int, string) { return i, `"A":1` })

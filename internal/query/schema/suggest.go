@@ -44,8 +44,10 @@ func (h *hintBuilder) updateSuggestion(ctx context.Context, c Collection, field 
 }
 
 // nearest returns the existing path that was most likely meant by path, or "" if none is similar.
-// It tries, in order: the path with its spelling corrected; its last name, unchanged, at any level;
-// and the corrected path below any other field.
+// It looks, in order, for:
+//   - path with its spelling corrected;
+//   - a field at any level whose name is exactly the last segment of path;
+//   - path with its spelling corrected, nested below any other field.
 func (d *Description) nearest(path string) string {
 	var names []string
 	for rest := path; rest != ""; {

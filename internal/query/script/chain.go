@@ -32,8 +32,8 @@ func OptionalChains(source string) []Insertion {
 	return c.insertions
 }
 
-// chainScanner finds the access chains in a sequence of tokens. It keeps a stack with one chain for
-// each open bracket.
+// chainScanner finds the access chains in a sequence of tokens. Its stack holds the current chain
+// of the top level, followed by the current chain inside each open bracket.
 type chainScanner struct {
 	last       javascript.Token
 	stack      []chain
@@ -43,7 +43,8 @@ type chainScanner struct {
 // chain is a value followed by member accesses and calls, such as a.b[c].d(e).
 type chain struct {
 	// keepUnchanged is true if no access in this chain may be made optional. JavaScript forbids
-	// optional chains after new, a prefix ++ or --, super and import, and before a tagged template.
+	// optional chains after the keywords `new`, `super` and `import`, after a prefix ++ or --, and
+	// before a tagged template.
 	keepUnchanged bool
 	// pending holds the insertions for the accesses so far. They take effect when the chain ends,
 	// unless keepUnchanged is set or the chain turns out to be an assignment target.

@@ -30,7 +30,7 @@ func TestOptionalChains_RewriteReadsButNotAssignments(t *testing.T) {
 	wantRewritten("o['a'][0].b", "o?.['a']?.[0]?.b")
 	wantRewritten("a?.b?.[0].c", "a?.b?.[0]?.c")
 	// JavaScript does not allow optional chains in assignment targets, including the accesses that
-	// lead to them, nor after new or before a tagged template. These stay unchanged.
+	// lead to them, nor after the keyword `new` or before a tagged template. These stay unchanged.
 	wantRewritten("o.a.b = p.c.d", "o.a.b = p?.c?.d")
 	wantRewritten("o[p.q].b += 1; r.s == 2", "o[p?.q].b += 1; r?.s == 2")
 	wantRewritten("o.n++; ++o.n; o.n + +o.m", "o.n++; ++o.n; o?.n + +o?.m")
@@ -50,7 +50,9 @@ func TestOptionalChains_RewriteReadsButNotAssignments(t *testing.T) {
 	wantRewritten("(o.a).b", "(o?.a)?.b")
 }
 
-// If all members exist, the original and the rewritten source give the same result.
+// Each source accesses only members that exist, and must give the same result whether or not the
+// test first applies OptionalChains to it. Note that Compile also applies OptionalChains to a
+// PatchBody, and falls back to its input only if the rewritten text does not compile.
 func TestOptionalChains_PreserveResults(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parseDoc(t, orderJSON())}

@@ -2,24 +2,27 @@
 // the only package that contains a JavaScript engine.
 //
 // Start at Engine.Compile and Engine.Run (engine.go), and then at runtime.execute (run.go), which
-// shows the phases of a run. In comments, "the engine" is QuickJS. A runtime is one instance of it,
-// and the type Engine is a pool of runtimes with a cache of compiled programs.
-// docs/adr/0015-script-engine.md explains the choice of engine, how it is contained, and the limits
-// of that containment.
+// shows the phases of a run, that is, of one execution of a script. In comments, "the engine" is
+// QuickJS, and an engine value is a JavaScript value as QuickJS represents it. A runtime is one
+// instance of QuickJS, and the type Engine is a pool of runtimes with a cache of compiled programs.
+// The host (host.go) is the caller's implementation of the functions, such as load and put, through
+// which a script accesses the database. docs/adr/0015-script-engine.md explains the choice of
+// engine, how it is contained, and the limits of that containment.
 //
 // Any user can send a script, so every script is treated as hostile. The limits are in limits.go.
 // The engine counts steps, which are loop branches and calls, down to zero. The step and time
 // limits are checked only when that counter reaches zero, so there is no cost in between; a timer
 // zeroes the counter when the time is up. The prelude (prelude.js) is a script that each runtime
-// runs once, before any other. It guards the built-in functions that do not count steps, and
-// freezes all state that one run could leave behind for the next. A runtime whose script was
-// stopped is discarded. Scripts have no eval, modules, files, network or timers, and the caller
-// supplies the values of Date and Math.random.
+// runs once, before any other. It wraps the built-in functions that do not count steps in guards,
+// which reject inputs that would take too long. It also freezes all state that one run could leave
+// behind for the next. A runtime whose script was stopped is discarded. Scripts have no eval,
+// modules, files, network or timers, and the caller supplies the values of Date and Math.random.
 //
 // Scripts access documents through lazy objects (object.go). A read converts a single value from
-// the binary document. The first modification materializes the object, that is, turns all of its
-// fields into ordinary properties. Printing (print.go) converts values back to JSON. It copies
-// unmodified parts as text, so numbers keep their original spelling.
+// the binary document. In this package, the origin of an engine value is the part of a document
+// from which it was converted. The first modification materializes the object, that is, turns all
+// of its fields into ordinary properties. Printing (print.go) converts values back to JSON. It
+// copies unmodified parts as text, so numbers keep their original spelling.
 //
 // Programs that only assign to fields or do simple arithmetic on them run without the engine
 // (fast_path.go).

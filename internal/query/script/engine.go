@@ -10,7 +10,8 @@ import (
 // Options configures an Engine. The zero value works.
 type Options struct {
 	// RuntimesMax is the number of scripts that can run concurrently; further scripts wait. Each
-	// needs a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4.
+	// needs a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4. Up to
+	// GOMAXPROCS runs with Input.Urgent are allowed in addition.
 	RuntimesMax int
 	// ProgramsMax is the number of compiled programs to cache. The default is 2,048. The cache also
 	// has a fixed memory limit.
@@ -23,10 +24,10 @@ type Options struct {
 type Engine struct {
 	now         func() time.Time
 	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
-	urgentSlots chan struct{} // a separate semaphore for urgent runs
-	// backgroundSlots holds a token for each background run that has a token in slots or is waiting
-	// for one, which limits such runs to half of the runtimes. slotFreed wakes the background runs
-	// that are waiting in acquireLowPriority.
+	urgentSlots chan struct{} // a separate semaphore for runs with Input.Urgent
+	// backgroundSlots holds a token for each run with Input.Background that has a token in slots or
+	// is waiting for one, which limits such runs to half of the runtimes. slotFreed wakes the
+	// background runs that are waiting in acquireLowPriority.
 	backgroundSlots, slotFreed chan struct{}
 	// prelude is the bytecode of prelude.js. The first compilation sets it, so it is set before any
 	// program can run.
@@ -95,7 +96,7 @@ func (e *Engine) Close() {
 	}
 }
 
-// Stats returns the engine's current statistics.
+// Stats returns the current statistics of e.
 func (e *Engine) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -145,8 +146,8 @@ func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 	return p, nil
 }
 
-// compile compiles source with the engine's single compiler. It discards the compiler if a long
-// source or an error has left it with too much memory.
+// compile compiles source with e.compiler, which all compilations share. It discards the compiler
+// if a long source or an error has left it with too much memory.
 func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 	e.compileMu.Lock()
 	defer e.compileMu.Unlock()

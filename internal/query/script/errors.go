@@ -149,8 +149,8 @@ func excerpt(text string, line, col int) string {
 // caret.
 const excerptCharsMax = 60
 
-// sanitizeRune replaces characters that would misalign the caret or move the terminal's cursor with
-// a space.
+// sanitizeRune returns a space if r would misalign the caret or move the terminal's cursor, and r
+// otherwise.
 func sanitizeRune(r rune) rune {
 	if r < ' ' || r == 0x7f || r == utf8.RuneError {
 		return ' '

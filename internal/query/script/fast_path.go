@@ -114,9 +114,9 @@ func unwrapBlock(source string) string {
 
 // overlaps reports whether one of the two statements writes a field that the other reads or writes,
 // that is, whether one path is a prefix of the other. The engine's output may then depend on the
-// document as it was before both statements: a number that ends with its original value keeps its
-// original text. The fast path sees only the result of the previous statement, and cannot reproduce
-// that.
+// document as it was before both statements: a number whose final value equals its original value
+// keeps its original text, as 1.0 does after this.n++ and this.n--. The fast path sees only the
+// result of the previous statement, and cannot reproduce that.
 func (s fastStatement) overlaps(other fastStatement) bool {
 	n := min(len(s.path), len(other.path))
 	return slices.Equal(s.path[:n], other.path[:n])
@@ -185,6 +185,9 @@ func isInherited(name string) bool {
 }
 
 // runFast runs p without the engine. If that is not possible, it returns false and has no effect.
+//
+// If no statement changes anything, the resulting document is still in.Document, at the same
+// address. runFast then returns a copy of its text, because a Result must own its memory.
 func (p *Program) runFast(in *Input) (Result, bool) {
 	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
 		in.Document.Root().Kind() != jsondoc.Object {

@@ -99,8 +99,10 @@ func (r *runtime) nativeOutput(args []lib.TJSValue) lib.TJSValue {
 	return jsUndefined()
 }
 
-// nativeRaw returns a value as it is written in the document, such as the exact text of a number.
-// The first argument is a lazy object, and the others are the field names that lead to the value.
+// nativeRaw returns a value of a document as a JavaScript string: the contents of a string, or the
+// JSON text of any other value as it is written in the document, such as the exact text of a
+// number. The first argument is a lazy object, and the others are the field names that lead to the
+// value.
 func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 || !isObject(args[0]) {
 		return jsUndefined()

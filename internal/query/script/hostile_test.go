@@ -87,8 +87,9 @@ func classifyOutcome(err error) string {
 	}
 }
 
-// wantCleanRuntime runs a script that uses many of the built-ins that the previous script could
-// have corrupted.
+// wantCleanRuntime checks that earlier scripts have left no trace in e. It runs a script that uses
+// many of the built-ins that they could have corrupted, and compares its result with the expected
+// one.
 func wantCleanRuntime(t *testing.T, e *script.Engine) {
 	t.Helper()
 	const source = `

@@ -76,10 +76,10 @@ const (
 	// visitsPerCheckMax is the number of values that JSON.stringify writes between checks of the
 	// time limit.
 	visitsPerCheckMax = 1024
-	// regexpSteps is the number of steps charged for each interrupt from inside a regular
-	// expression. The engine interrupts after backtracking over 10,000 characters, which takes
-	// about as long as 1,000 loop iterations. The default step limit allows 100 such interrupts,
-	// which is at most 100 ms of matching.
+	// regexpSteps is the number of steps charged each time that the engine calls runtime.interrupt
+	// while it matches a regular expression. The engine makes that call after backtracking over
+	// 10,000 characters, which takes about as long as 1,000 loop iterations. The default step limit
+	// allows 100 such calls, which is at most 100 ms of matching.
 	regexpSteps = 100
 	// interruptInterval is the interval at which a run that has timed out is interrupted, until it
 	// stops.

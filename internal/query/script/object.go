@@ -12,14 +12,15 @@ import (
 // lazyObject is the state of a script object that is backed by an object in a document. While the
 // script only reads it, it has no properties of its own, and each read is served from the document.
 // The first modification materializes it: all fields are defined as ordinary properties. From then
-// on it behaves as an ordinary object, and the field value serves only to preserve the order of
-// fields and the text of numbers when the object is printed.
+// on it behaves as an ordinary object, and lazyObject.value, the object in the document, serves
+// only to preserve the order of fields and the text of numbers when the object is printed.
 type lazyObject struct {
 	value         jsondoc.Value
 	id            string // the document ID, if this is the root of a document
 	materialized  bool
-	nonExtensible bool    // Object.preventExtensions was called
-	children      []child // nested arrays and objects read before materialization, cached to preserve their identity
+	nonExtensible bool // Object.preventExtensions was called
+	// nested arrays and objects read before materialization, cached to preserve their identity
+	children []child
 }
 
 // child is an array or object nested in a lazy object. The run holds a reference to it.
@@ -66,8 +67,9 @@ func (r *runtime) defineLazyClass() {
 }
 
 // lookupLazy returns the state of the lazy object v. It returns nil if v is not a lazy object or
-// was created by another run. The opaque value of a lazy object is its index in run.objects plus
-// r.objectBase, so an object of an earlier run gives an index that is out of range.
+// was created by another run. QuickJS lets an object carry one word of private data, its opaque
+// value. For a lazy object that word is its index in run.objects plus r.objectBase, so an object of
+// an earlier run gives an index that is out of range.
 func (r *runtime) lookupLazy(v lib.TJSValue) *lazyObject {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
 	i := n - r.objectBase
@@ -215,7 +217,9 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 
 func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
 	if o := r.lookupLazy(obj); o == nil || o.materialized {
-		return 1 // The engine has already searched the ordinary properties.
+		// The engine found no such ordinary property, so there is nothing to delete, which counts
+		// as success.
+		return 1
 	}
 	if r.materialize(obj) == nil {
 		return -1

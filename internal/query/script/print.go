@@ -260,7 +260,8 @@ func (rn *run) properties(v lib.TJSValue) (list []field, free func(), err error)
 
 // sortByOriginalOrder returns list in the field order of origin, followed by the new fields.
 // JavaScript keeps insertion order except that it moves integer keys to the front, so there is work
-// to do only if origin has such keys.
+// to do only if a name in origin begins with a digit. A raw name includes its quotes, so its first
+// character is at offset 1.
 func sortByOriginalOrder(list []field, origin jsondoc.Value) []field {
 	hasNumericNames := false
 	for i := range origin.Len() {
@@ -333,9 +334,11 @@ func (rn *run) length(array lib.TJSValue) (uint32, error) {
 	return uint32(floatOf(v)), nil
 }
 
-// originalElement returns the element of origin that item, the number at index i, came from, if
-// any. That is the element at the same index or, because elements shift when others are removed,
-// any element with the same value. *numbers is an index of origin by value, built on first use.
+// originalElement returns the element of the array origin from which item came, if item is a number
+// and there is such an element. i is the position of item in its own array. The result is the
+// element of origin at the same position if it has the same value. Because elements shift when
+// others are removed, any other element with the same value qualifies too. *numbers maps each
+// number in origin to its element, and is built on first use.
 func originalElement(
 	origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value,
 ) (original jsondoc.Value, hasOrigin bool) {

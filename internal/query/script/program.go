@@ -13,16 +13,18 @@ import (
 type Kind uint8
 
 const (
-	// PatchBody is the body of a function of args, which is called with the document as `this`. It
-	// may return a value. Members of missing values are undefined instead of an error, and $name is
+	// PatchBody is the body of a function whose parameter is named args, and which is called with
+	// the document as `this`. It may return a value. Reading a member of a missing value, such as
+	// this.Address.City if there is no Address, gives undefined instead of throwing. $name is
 	// shorthand for args.name.
 	PatchBody Kind = iota
 	// Expression is a single expression over `this` and args, such as a projection or a filter. Its
 	// value is the result.
 	Expression
-	// Function is the body of a function of args, which is called with the document as `this`. Only
-	// its return value is used, and changes to `this` are discarded. Unlike in a PatchBody, reading
-	// a member of a missing value throws, and $name has no special meaning.
+	// Function is the body of a function whose parameter is named args, and which is called with
+	// the document as `this`. Only its return value is used, and changes to `this` are discarded.
+	// Unlike in a PatchBody, reading a member of a missing value throws, and $name has no special
+	// meaning.
 	Function
 	// Factory is a function body that returns a function. Each run calls the returned function as
 	// it would a Function, but the body runs only when a runtime does not have that function yet.

@@ -6,8 +6,9 @@ import (
 )
 
 // RewrittenSource is a script's source together with the text that is inserted into it before it is
-// compiled, such as the question marks of OptionalChains. The insertions make the script behave as
-// it would in a more lenient engine, which users expect. They never change line numbers.
+// compiled, such as the question marks of OptionalChains. The insertions make the script more
+// lenient than standard JavaScript, as users expect: for example, reading a member of a missing
+// value does not throw. They never change line numbers.
 type RewrittenSource struct {
 	Original   string
 	Insertions []Insertion // sorted by offset

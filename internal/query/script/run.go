@@ -24,7 +24,8 @@ type Input struct {
 	Now       time.Time   // the constant time that Date reports during the run; if zero, Options.Now is called
 	Seed      uint64      // seed for Math.random
 	// Urgent means that the caller holds a resource that others are waiting for. Urgent runs have
-	// their own slots and do not queue behind ordinary runs. Give them a short time limit.
+	// their own limit on concurrency (see Engine.acquire), so they do not queue behind ordinary
+	// runs. Give them a short time limit.
 	Urgent bool
 	// Background means that no request is waiting for the run. Background runs use at most half of
 	// the runtimes, and yield to other runs.
@@ -71,7 +72,8 @@ type run struct {
 	arrays  map[uintptr]jsondoc.Value // the origin of each array, by its address
 	// references that keep arrays and objects, and thus their addresses, alive until the run ends
 	retained []lib.TJSValue
-	// numbers whose text must be preserved; an engine value carries its index here, counted from 1
+	// numbers holds the numbers whose text must be preserved. The engine value built from such a
+	// number carries the number's position in this slice, counted from 1; see jsFloatWithSource.
 	numbers []jsondoc.Value
 	// exactText holds the text of long numbers by their float64 value. It serves for engine values
 	// that carry no index into numbers, as on 32-bit systems. The text is "" if different numbers
@@ -134,8 +136,8 @@ func (rn *run) begin(usedBytes int) {
 	r.run = rn
 }
 
-// end releases the references that the run retained, makes its lazy objects stale, and restores the
-// runtime's own limits.
+// end releases the references that the run retained, detaches its lazy objects from their documents
+// (see runtime.objectBase), and restores the runtime's own limits.
 func (rn *run) end() {
 	r := rn.runtime
 	for _, v := range rn.retained {

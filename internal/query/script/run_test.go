@@ -57,8 +57,8 @@ func TestRun_ReportsErrorsWithPositionAndOutput(t *testing.T) {
 	wantError(`put("a", {})`, "script, line 1, column 4: Error: put() is not offered where this script runs\n  put(\"a\", {})\n     ^")
 }
 
-// fakeHost returns fixed results and records the calls that it receives. Its function counter fails
-// with errDisk, an error that scripts cannot catch.
+// fakeHost returns fixed results and records the calls that it receives. A script's call of
+// counter() fails with errDisk, an error that scripts cannot catch.
 type fakeHost struct {
 	t     *testing.T
 	calls []string

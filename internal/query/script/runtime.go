@@ -45,7 +45,8 @@ type runtime struct {
 	emitBuf        []byte       // reusable buffer for the text passed to an Emitter
 	lazyObjectsBuf []lazyObject // backing array of run.objects, reused by the next run
 	// objectBase is the number of lazy objects in all earlier runs. Numbering continues across
-	// runs, so that an object that a function kept from an earlier run is recognized as stale.
+	// runs, so that an object that the function of a Factory kept from an earlier run is recognized
+	// as stale: its document is gone, and it no longer serves that document's fields.
 	objectBase uintptr
 }
 
@@ -98,7 +99,8 @@ func (r *runtime) addIntrinsics() bool {
 }
 
 // callback returns the address of the function f in the form that the engine expects, and keeps f
-// alive.
+// alive. In the translated C code, a function pointer is a Go func value stored as a uintptr.
+// callback obtains that value by reading the data word of the interface f.
 func (r *runtime) callback(f any) uintptr {
 	r.callbacks = append(r.callbacks, f)
 	type iface struct{ typ, data uintptr }
@@ -191,8 +193,8 @@ func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
 	return p
 }
 
-// newString converts text, which is UTF-8 or WTF-8, to an engine string. The result may be an
-// exception.
+// newString converts text to an engine string. text is UTF-8 or WTF-8, which is UTF-8 that may also
+// encode unpaired surrogates. The result may be an exception.
 func newString[T string | []byte](r *runtime, text T) lib.TJSValue {
 	return lib.XJS_NewStringLen(r.tls, r.ctx, copyIn(r, text), lib.Tsize_t(len(text)))
 }
@@ -246,8 +248,9 @@ func (r *runtime) atomName(a lib.TJSAtom) (name string, ok bool) {
 	return text, ok
 }
 
-// toString returns the content of a string as WTF-8, or the result of toString for any other value.
-// If the conversion throws, ok is false and the exception is discarded.
+// toString returns the content of a string as WTF-8 (see newString). Any other value is first
+// converted to a string by JavaScript's rules, which may call a toString method of the script. If
+// the conversion throws, ok is false and the exception is discarded.
 func (r *runtime) toString(v lib.TJSValue) (s string, ok bool) {
 	n := r.tls.Alloc(8)
 	defer r.tls.Free(8)

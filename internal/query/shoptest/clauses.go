@@ -48,7 +48,8 @@ func orderFields() []field[document] {
 	}
 }
 
-// drawCondition draws a condition nested at most depth levels.
+// drawCondition draws a condition nested at most depth levels. Of the eight shapes, 0 to 4 are a
+// single comparison, 5 is "and", 6 is "or", and 7 is "not".
 func drawCondition[T any](t *rapid.T, fields []field[T], depth int) condition[T] {
 	shape := 0
 	if depth > 0 {
@@ -68,9 +69,9 @@ func drawCondition[T any](t *rapid.T, fields []field[T], depth int) condition[T]
 	return drawComparison(t, oneOf(t, fields, "field"))
 }
 
-// drawComparison draws a comparison of f with literals from its pool, or a call of exists. For <,
-// <=, > and >=, the literal null is replaced by 7. The operator != matches only if the field
-// exists.
+// drawComparison draws a comparison of f with literals from its pool, or the condition exists(f).
+// For <, <=, > and >=, the literal null is replaced by an arbitrary number, 7. The operator !=
+// matches only if the field exists.
 func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 	// Skip the arrays in the pool, because no value equals an array. The empty string stays: it has
 	// no special meaning, not even as the bound of a range.
@@ -81,7 +82,8 @@ func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 	}
 	equal := anyValue(func(v any) bool { return equals(v, decode(a)) })
 	operators := []string{"=", "=", "=", "!=", "in", "<", "<=", ">", ">=", "exists"}
-	if strings.HasSuffix(f.name, ")") { // exists applies only to fields, not to function calls.
+	// Drop the last operator: exists(…) applies only to fields, not to function calls.
+	if strings.HasSuffix(f.name, ")") {
 		operators = operators[:9]
 	}
 	switch op := oneOf(t, operators, "operator"); op {

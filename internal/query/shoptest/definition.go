@@ -48,8 +48,9 @@ func lineValue(name string) func(*Shop, document, any) (any, bool) {
 	}
 }
 
-// The fields that an index can have. The first of indexOrderFields loads another document. In a
-// map-reduce index, the group keys are taken from indexKeyFields and indexLineFields.
+// The fields that an index can have. The first of indexOrderFields, Boss, loads another document:
+// it is the name of the company that the order's Via refers to. In a map-reduce index, the group
+// keys are taken from indexKeyFields and indexLineFields.
 var (
 	indexKeyFields = []indexField{
 		{"Company", "o.Company", "o.Company", companies, orderValue(fieldReader("Company")), "id"},
@@ -171,7 +172,8 @@ func (d *Definition) writeCSharp() {
 	}
 }
 
-// writeJavaScript generates Maps and Reduce in JavaScript.
+// writeJavaScript generates Maps and Reduce in JavaScript. The maximum in the reduce starts from
+// -1000, which is less than any amount (see aggregateFields).
 func (d *Definition) writeJavaScript() {
 	var fields, companyFields []string
 	for _, item := range d.indexFields {

@@ -95,8 +95,8 @@ func (source *facetSource) drawFacet(t *rapid.T, matches []document, i int) (tex
 }
 
 // rangeBuckets returns a bucket for each of three ranges. Two conditions joined by "and" may be
-// satisfied by different values of one row, whereas between needs a single value that satisfies
-// both bounds.
+// satisfied by different values of one document, whereas the operator "between" needs a single
+// value that satisfies both bounds.
 func rangeBuckets(matches []document, path string) []bucket {
 	low, seven, ten := big.NewRat(1, 10), big.NewRat(7, 1), big.NewRat(10, 1)
 	anyNumber := func(d document, predicate func(*big.Rat) bool) bool {
@@ -188,7 +188,7 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 }
 
 // aggregate sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the numbers
-// that rows have at path.
+// that docs have at path.
 func aggregate(v object, rows []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)

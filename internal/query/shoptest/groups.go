@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// group is the aggregate of the rows that have the same keys.
+// group is the aggregate of the orders, or the lines of orders, that have the same keys.
 type group struct {
 	keys  []any
 	count int
@@ -18,10 +18,10 @@ type group struct {
 	sums []*big.Rat
 }
 
-// groupKey is a key of group by. path is relative to an order, or to one of its lines if perLine is
-// true.
+// groupKey is a key in a "group by" clause. path is relative to an order, or to one of its lines if
+// perLine is true.
 type groupKey struct {
-	text    string // the key as written in group by
+	text    string // the key as written in the query
 	path    string
 	perLine bool
 	// wholeArray is true for array(…), in which all values at path together form one key.
@@ -133,7 +133,8 @@ func groupOrders(orders []document, keys []groupKey) (groups []group) {
 	}
 	byLine := slices.ContainsFunc(keys, func(k groupKey) bool { return k.perLine })
 	for _, d := range orders {
-		lines := []any{d.body["Lines"]} // Unless a key refers to lines, the whole array of lines counts as one row.
+		// Unless a key refers to lines, the order is added once, with its whole array of lines.
+		lines := []any{d.body["Lines"]}
 		if list, ok := d.body["Lines"].([]any); ok && byLine && len(list) > 0 {
 			lines = list
 		}

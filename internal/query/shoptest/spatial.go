@@ -220,8 +220,8 @@ func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
 }
 
 // drawCircleCondition adds a condition with a circle to q, and returns the documents that must
-// match. A document whose distance from the center is within half a percent of the radius may or
-// may not match. It is recorded in q.Want.optional instead of being returned.
+// match. A document whose distance from the center differs from the radius by less than half a
+// percent may or may not match. It is recorded in q.Want.optional instead of being returned.
 func (q *Query) drawCircleCondition(t *rapid.T, docs []document) []document {
 	radius, center := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), parseWKT("POINT(2 1)").path[0]
 	relation := oneOf(t, []string{"within", "disjoint", "intersects"}, "relation")

@@ -47,7 +47,9 @@ type row struct {
 	sortKeys   []sortKey
 }
 
-// Got is the response of the database under test.
+// Got is the response of the database under test. Rows holds the results on the requested page,
+// Total is the number of results regardless of paging, and Included lists the lower-case IDs of the
+// included documents.
 type Got struct {
 	Rows     []json.RawMessage
 	Total    int

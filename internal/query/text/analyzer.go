@@ -40,7 +40,8 @@ type Analyzer struct {
 // token is a word of the text, before it is normalized to a term.
 type token struct {
 	start, end int
-	form       tokenForm
+	// form specifies which characters are removed when the token is normalized.
+	form tokenForm
 }
 
 // analyzers holds the built-in analyzers. The first is the default, and differs from Standard only
@@ -104,7 +105,8 @@ func NGram(minChars, maxChars int) *Analyzer {
 	return &custom
 }
 
-// Name returns the name of the analyzer, without the suffix "Analyzer".
+// Name returns the name of a built-in analyzer, without the suffix "Analyzer". The name of a
+// composed analyzer is the JSON of its recipe.
 func (a *Analyzer) Name() string { return a.name }
 
 // Terms yields the terms of text in order. A built-in analyzer allocates at most one buffer. A

@@ -10,6 +10,8 @@ import (
 type charClass uint8
 
 const (
+	// other is the class of all characters that are in none of the classes below, such as
+	// punctuation.
 	other  charClass = 1 << iota
 	space            // white space
 	letter           // letters and combining marks
@@ -42,7 +44,7 @@ func classifyRune(r rune) charClass {
 }
 
 // classAt returns the class and the size in bytes of the character at offset i. Past the end of
-// text, it returns other and 0.
+// text, the class is `other` and the size is 0.
 func classAt(text []byte, i int) (c charClass, size int) {
 	if i >= len(text) {
 		return other, 0

@@ -13,7 +13,7 @@ import "unicode/utf8"
 //	email        ana@mail.example  runs joined by . - _, then @, then two or more runs
 //	                               joined by . or -
 //	host         www.example.com   runs joined by dots
-//	serial       xy-42/7, 1,000.5  runs joined by _ - / . , where every other run has a digit
+//	serial       xy-42/7, 1,000.5  runs joined by _ - / . , where every second run has a digit
 //
 // Each ideograph is a token by itself.
 
@@ -71,7 +71,7 @@ func standardToken(text []byte, from int) token {
 	return token{}
 }
 
-// longestToken returns the longest token that begins with the run first.
+// longestToken returns the longest token that begins with firstRun.
 func longestToken(text []byte, first run) token {
 	longest := token{start: first.start, end: first.end}
 	if first.end == len(text) || !isJoiner(text[first.end]) {
@@ -93,7 +93,7 @@ func longestToken(text []byte, first run) token {
 }
 
 // lookaheadEnd returns the offset up to which the rules may scan for a token that begins with
-// first: the end of the last run that fits in TermBytesMax. Without this limit, a text such as
+// firstRun: the end of the last run that fits in TermBytesMax. Without this limit, a text such as
 // a-a-a-… would be scanned to its end from every a.
 func lookaheadEnd(text []byte, first run) int {
 	end := first.start + TermBytesMax

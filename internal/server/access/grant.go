@@ -112,9 +112,9 @@ func (g Grant) Level(database string) Level {
 	return ""
 }
 
-// MayManage reports whether g may create, change or delete a credential that has the grant other.
-// That requires at least Operate, and a clearance no lower than other's, which prevents privilege
-// escalation.
+// MayManage reports whether g may create, change or delete a credential whose grant is target. That
+// requires at least Operate, and a clearance no lower than target.Clearance, which prevents
+// privilege escalation.
 func (g Grant) MayManage(other Grant) bool {
 	return g.May(max(Operate, other.Clearance.permission()), "")
 }

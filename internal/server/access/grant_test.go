@@ -44,6 +44,8 @@ func TestMayManage_RejectsHigherClearance(t *testing.T) {
 	}
 }
 
+// The invalid grants have, in order: no clearance, an unknown access level, an empty database name,
+// and two names that differ only in case.
 func TestValidate_RejectsInvalidGrants(t *testing.T) {
 	for _, g := range []access.Grant{
 		{},

@@ -63,14 +63,14 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 	return nil
 }
 
-// chooseChallenge returns the first challenge that the client can solve, and an empty unsolved. It
-// tries, in this order:
+// chooseChallenge returns the first challenge that the client can solve; unsolvedText is then
+// empty. It tries, in this order:
 //   - dns-persist-01, if an operator has already created its permanent TXT record
 //   - dns-01, if there is a hook (see Options) that can create a TXT record
 //   - http-01, if Options.HTTPAddress is set
 //
-// If the client can solve none, unsolved is text for an error message: the domain name and, if the
-// CA offers dns-persist-01, the record that would satisfy it.
+// If the client can solve none, unsolvedText is text for an error message: the domain name and, if
+// the CA offers dns-persist-01, the record that would satisfy it.
 func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
 	selectIfOffered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })

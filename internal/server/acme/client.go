@@ -121,8 +121,8 @@ type attempt struct {
 	account  protocol.Account
 }
 
-// run refreshes the renewal time if that is due, and then completes an order if one is in progress
-// or the certificate needs renewal.
+// run first asks the CA again when to renew the certificate, if the time State.AskAt has come. It
+// then completes an order, if one is in progress or the certificate is missing or due for renewal.
 func (a *attempt) run(ctx context.Context) error {
 	s, now := &a.state, a.opts.Now()
 	if s.Order == nil && now.Before(s.RenewAt) && !now.Before(s.AskAt) {

@@ -23,8 +23,11 @@ func newResolver(address string) resolver {
 	}}}
 }
 
-// resolverMissingRecord returns the name of the first resolver that has no TXT record for name that
-// satisfies accepts, or "" if every resolver has one. Checking first is worthwhile because a failed
+// resolverMissingRecord looks up the TXT records of a domain name on each resolver, and passes
+// their text to the function accepts. It returns the name of the first resolver that has no
+// acceptable record, or "" if every resolver has one.
+//
+// The client makes this check before it asks the CA to validate a record, because a failed
 // validation counts against the CA's rate limits, while a DNS lookup does not.
 func (c *Client) resolverMissingRecord(ctx context.Context, name string, accepts func(string) bool) string {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

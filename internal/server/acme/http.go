@@ -12,6 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/listen"
 )
 
+// challengePath matches the path that the CA requests for an HTTP-01 challenge. Its last segment,
+// which the pattern captures, is the token that the CA chose for the challenge.
 var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,256})$`)
 
 // Listen serves HTTP-01 challenges at Options.HTTPAddress until stop is called. It does nothing if

@@ -168,6 +168,9 @@ func TestPebble_HTTPChallenge(t *testing.T) {
 	h.wantFailure(errcode.ACMENoChallenge)
 }
 
+// Without a hook, the first attempt fails with a message that shows the name and the value of the
+// dns-persist-01 record. The test extracts both and creates the record, as an operator would. The
+// order then succeeds, and the renewal uses the same record although a hook is available by then.
 func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test", "*.db.test")
@@ -187,9 +190,9 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	}
 }
 
-// The same order is resumed after the hook, here the program false, has failed, and after a record
-// was missing from one resolver. The last check is separate: the CA rejects the name blocked.test,
-// which is on its blocklist.
+// The same order is resumed after the hook has failed, and after a record was missing from one
+// resolver. The failing hook is the Unix command `false`. The last check is separate: the CA
+// rejects the name blocked.test, which is on its blocklist.
 func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
@@ -312,6 +315,8 @@ func TestPebble_RenewsAtScheduledTime(t *testing.T) {
 	}
 }
 
+// The CA rejects a request with a Retry-After of 7200 seconds, which is 120 minutes. After 110
+// minutes the client must not send any request yet, and after 121 minutes it must succeed.
 func TestPebble_ObeysARateLimit(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")

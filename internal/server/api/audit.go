@@ -27,10 +27,10 @@ var extraAuditedRoutes = []string{
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
-// beginAudit records the start of an audited request. While the audit log cannot be written, it
-// keeps a limited backlog of entries. Once that is full, beginAudit fails, except for a DELETE on a
-// route that requires at least operator permission: such requests are needed to free disk space and
-// to revoke access.
+// beginAudit records the start of an audited request. While the audit log cannot write to its
+// files, the log keeps a limited backlog of entries. Once that backlog is full, beginAudit fails,
+// except for a DELETE on a route that requires at least operator permission: such requests are
+// needed to free disk space and to revoke access.
 func (h *Handler) beginAudit(r *web.Request) error {
 	log := h.server.AuditLog()
 	if log == nil || !isAudited(r.Route) {
@@ -44,9 +44,10 @@ func (h *Handler) beginAudit(r *web.Request) error {
 	return err
 }
 
-// endAudit records the outcome of a request whose start was audited, and of any request that failed
-// authentication or authorization. Other errors may quote the request, so only their status is
-// recorded.
+// endAudit records the outcome of a request whose start was audited, and of any request that was
+// refused, that is, failed authentication or authorization. For a refusal it records the reason.
+// For any other error it records only the HTTP status, because the error's message may quote the
+// request.
 func (h *Handler) endAudit(r *web.Request, err error) {
 	if r.Audit == nil && err == nil || h.server.AuditLog() == nil {
 		return

@@ -23,6 +23,8 @@ func lastAuditEntries(n *apitest.Node, limit int) []audit.Entry {
 	return list
 }
 
+// An unsecured node without the setting Security.AuditLog.FolderPath must discard audit entries,
+// and must create no file for them.
 func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -54,9 +56,10 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	}
 }
 
-// While the audit log cannot be written, audited requests succeed until its backlog is full, and
-// are refused from then on. Requests that are not audited still work, and so does an operator's
-// DELETE, whose entry is written once there is space again.
+// While the audit log cannot be written, its entries wait in memory. Audited requests succeed until
+// audit.BacklogMax entries are waiting, and are refused from then on; the entries with the action
+// "join" only serve to reach that number. Requests that are not audited still work, and so does an
+// operator's DELETE, whose entry is written once there is space again.
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Parsing a large body takes many times its length in memory, so the request waits while the budget
-// is exhausted. Small requests do not wait.
+// Parsing a large body takes many times its length in memory, so large bodies share a memory budget
+// (web.NewParseBudget). A request with a large body waits while that budget is exhausted. Small
+// requests do not wait.
 func TestPutDocument_LargeBodyWaitsForMemoryBudget(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -31,5 +32,7 @@ func TestPutDocument_LargeBodyWaitsForMemoryBudget(t *testing.T) {
 	if resp := <-large; resp.Status != http.StatusCreated {
 		t.Errorf("large PUT returned %d %s, want 201", resp.Status, resp.Body)
 	}
-	api.FillParseBudget(n.Handler)() // blocks unless the whole budget was released
+	// Acquire the whole budget and release it at once. This blocks if a request has not released
+	// its share.
+	api.FillParseBudget(n.Handler)()
 }

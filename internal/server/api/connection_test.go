@@ -83,6 +83,10 @@ func TestConnection_RejectsMalformedBodies(t *testing.T) {
 	wantRejected(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
+// A request target is the path and query in the request line. In the cases, 404 means that the ID
+// was accepted but no document has it, 503 that the database does not exist, and 400 that no route
+// matches or that the request line is malformed.
+//
 // Error responses must be JSON. Responses with status 400 are exempt, because net/http rejects some
 // malformed request lines itself, in plain text.
 func TestConnection_HandlesUnusualRequestTargets(t *testing.T) {
@@ -115,6 +119,9 @@ func TestConnection_HandlesUnusualRequestTargets(t *testing.T) {
 	wantStatus(400, apitest.DocsPath+"?id=a b") // an unescaped space ends the target
 }
 
+// Every response, including an error, names the server's version. A 405 response lists the methods
+// of its path in the header Allow. A path that has no route for any method, such as /topology below
+// a database, gets 400 instead.
 func TestResponses_HaveVersionAndAllowHeaders(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

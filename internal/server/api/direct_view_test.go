@@ -16,7 +16,8 @@ func TestHandlers_ReadThroughTheRequest(t *testing.T) {
 	packageFiles, _ := filepath.Glob("*.go")
 	for _, name := range slices.Concat(packageFiles, subpackageFiles) {
 		name = filepath.ToSlash(name)
-		// render.DocumentOrNull reads a backup, which has no leased snapshots.
+		// render.DocumentOrNull may call DB.View: it reads a backup, for which a request cannot
+		// select a snapshot.
 		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "apitest/") || name == "render/documents.go" {
 			continue
 		}

@@ -2,10 +2,10 @@
 // (docapi, queryapi, taskapi, clusterapi, monitorapi and securityapi), and implements the
 // middleware that they share. Package web has the types that handlers work with.
 //
-// Start at Handler.dispatch: it checks the host, finds the route, checks the origin, authorizes the
-// caller, writes the audit log, opens the database and calls the route's handler. statusFor maps
-// the handler's error to an HTTP status. multi_get is in this package because it dispatches to
-// other routes.
+// Start at Handler.dispatch: it checks the Host header, finds the route, rejects cross-origin
+// requests from browsers, authorizes the caller, writes the audit log, opens the database and calls
+// the route's handler. statusFor maps the handler's error to an HTTP status. The route multi_get,
+// which runs several requests in one, is in this package because it dispatches to other routes.
 //
 // One request is one transaction or one snapshot. A response is buffered until it is complete or
 // large, so an early error can replace it.

@@ -48,8 +48,10 @@ func TestFault_FailedJournalRejectsWritesButServesReads(t *testing.T) {
 	n.Want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
 }
 
-// The test fills the disk and frees it again, twice. After a refused write, a database reports
-// itself as unhealthy for a while before it checks for space again, so the test advances the clock.
+// The test fills the disk with documents until a write is refused, and then frees space by removing
+// the disk's size limit (a limit of 0 means none). It does so twice; stored counts the writes that
+// succeeded. After a refused write, a database reports itself as unhealthy for a while before it
+// checks for space again, so the test advances the clock.
 func TestFault_FullDiskRejectsWritesUntilSpaceIsFreed(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -81,7 +83,9 @@ func TestFault_FullDiskRejectsWritesUntilSpaceIsFreed(t *testing.T) {
 	n.CheckStorage()
 }
 
-// incompressibleText returns n pseudo-random characters that need no escaping in a JSON string.
+// incompressibleText returns n pseudo-random characters that need no escaping in a JSON string. A
+// xorshift32 generator picks them from the 75 characters '0' to 'z', with '!' in place of the
+// backslash.
 func incompressibleText(n int) string {
 	b := make([]byte, n)
 	x := uint32(1)

@@ -40,7 +40,8 @@ type Handler struct {
 	hosts   *hostGuard
 	traffic *monitorapi.Traffic
 
-	// limits the memory for parsing and writing large request bodies
+	// parseBudget limits the memory that large request bodies take while they are parsed and
+	// stored.
 	parseBudget *web.RequestBudget
 	// limits the memory for request bodies that are being received
 	receiveBudget *web.RequestBudget
@@ -145,7 +146,8 @@ func (h *Handler) serve(r *web.Request) {
 
 // dispatch finds the route of r, runs the checks that all routes share, gets the database named in
 // the path, if any, and calls the route's handler. If that database is being restored,
-// serveFromBackup may serve the request instead.
+// serveFromBackup may serve the request instead. If a script in the admin console has silenced the
+// node (web.Env.Silenced), dispatch rejects requests to every route but that console.
 func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.hosts.check(r.HTTP); err != nil {
 		return err

@@ -20,8 +20,10 @@ import (
 // detect a page whose own host name was made to resolve to this node, because the browser then sees
 // a single origin. Such a request still carries the page's name in its Host header.
 type hostGuard struct {
-	names    map[string]bool // allowed host names, in lower case
+	names map[string]bool // allowed host names, in lower case
+	// allowAll is true if the allowed names include "*", which turns the check off.
 	allowAll bool
+	// embedded is true if the node runs inside another program.
 	embedded bool
 }
 
@@ -44,7 +46,8 @@ func newHostGuard(c config.Config) *hostGuard {
 func (g *hostGuard) check(r *http.Request) error {
 	// A request without Host does not come from a browser. A request over TLS cannot come from a
 	// rebound page either, because the browser would reject the node's certificate, which was
-	// issued for another name. An embedded node checks requests over TLS all the same.
+	// issued for another name. An embedded node does not make this exception for TLS, and checks
+	// such requests too.
 	if g.allowAll || r.Host == "" || r.TLS != nil && !g.embedded {
 		return nil
 	}

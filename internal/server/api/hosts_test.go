@@ -61,9 +61,11 @@ func TestHosts_StarAllowsAll(t *testing.T) {
 	c.Want(http.StatusOK, "GET")
 }
 
-// A node in a container can be reached by the container's name, and an embedded node by any name.
-// Neither applies to loopback connections, where the request could come from a web page. In each
-// case, local is the address on which the request arrives, or nil for a call from the same process.
+// A node accepts some host names that are not in Security.AllowedHosts. A standalone node accepts a
+// name without a dot, such as the name of its container, and an embedded node accepts any name.
+// Both reject these names on a loopback connection, where the request could come from a web page in
+// a local browser. In each case, local is the address on which the request arrives, or nil for a
+// call from the same process.
 func TestHosts_AllowsContainerAndEmbeddedNames(t *testing.T) {
 	t.Parallel()
 	embeddedConfig, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})

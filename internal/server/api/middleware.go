@@ -125,7 +125,9 @@ func parseSnapshotHeader(r *web.Request, rt *web.Route) error {
 }
 
 // addRefreshHeaders sets the response headers that make a client reload its topology or its client
-// configuration, if the etags in the request are out of date.
+// configuration, if its copy is out of date. The client sends the versions of its copies in the
+// headers Topology-Etag and Client-Configuration-Etag. These etags are unrelated to the etags of
+// documents.
 func (h *Handler) addRefreshHeaders(r *web.Request) {
 	topologyEtag, clientConfigEtag := r.Header["Topology-Etag"], r.Header["Client-Configuration-Etag"]
 	if topologyEtag == nil && clientConfigEtag == nil {

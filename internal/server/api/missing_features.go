@@ -6,10 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// missingFeatures maps path prefixes that clients use to the RavenDB features that this version
-// does not have. "{db}" is a placeholder for "/databases/NAME".
+// missingFeatures lists the features of RavenDB that Rookery does not have. Rookery serves
+// RavenDB's HTTP API, so RavenDB's clients may request them. Each key is a prefix of the paths of a
+// feature, in which "{db}" is a placeholder for "/databases/NAME".
 //
-// It lets the error name the feature, instead of only saying that there is no such route.
+// The list lets the error name the feature, instead of only saying that there is no such route.
 var missingFeatures = map[string]string{
 	"{db}/admin/ai":                    "AI agents",
 	"{db}/ai":                          "AI agents",

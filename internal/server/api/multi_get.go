@@ -18,13 +18,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// postMultiGet runs several read requests on one snapshot. Each inner request gets the response
-// that it would get on its own, and one that fails does not affect the others.
+// postMultiGet runs several read requests on one snapshot of the documents. The multi_get is the
+// outer request, and each element of Requests in its body describes an inner request. Each inner
+// request gets the response that it would get on its own, and one that fails does not affect the
+// others.
 //
 // A query needs a snapshot of the documents that is newer than its snapshot of the index, so the
 // indexes that the inner requests query are opened first. If any inner request loads documents for
-// a cluster-wide transaction, the shared snapshot is taken as for such a load, which makes the
-// reads linearizable.
+// a cluster-wide transaction, the snapshot of the documents is taken as for such a load, which
+// makes all the reads linearizable (see docapi.ViewWithGuards).
 func (h *Handler) postMultiGet(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -56,8 +58,9 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			if err := h.appendInnerResponse(r, requests.At(i), snapshots[i]); err != nil {
 				return err
 			}
-			// The response has been copied, so release the pages that it has read. The limit on the
-			// pages that a transaction may hold then applies to each inner request separately.
+			// The inner response has been copied, so unpin the pages that its request has read. The
+			// limit on the pages that a transaction may keep in memory
+			// (storage.Options.TxPageBytesMax) then applies to each inner request separately.
 			tx.ReleasePages()
 		}
 		r.Str(`]}`)
@@ -96,7 +99,8 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotS
 	return snapshot
 }
 
-// appendInnerResponse runs one inner request and appends its response to the outer response.
+// appendInnerResponse runs the inner request that entry describes, and appends its response to the
+// outer response. indexSnapshot is the result of openIndex for that request, and may be nil.
 func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, snapshot *executor.IndexSnapshot) error {
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf}

@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A panic in a handler produces a normal error response, and its stack trace is logged.
+// A panic in a handler produces a normal error response, and its stack trace is logged. The handler
+// of /defect sets the header X-Half and writes part of a body before it panics; the error response
+// must replace both.
 func TestServeHTTP_RecoversFromPanic(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer

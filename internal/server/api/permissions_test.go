@@ -29,12 +29,14 @@ import (
 // details of the cases:
 //   - The server's version is "test", and `ersion":"test"` matches it in any property whose name
 //     ends in "version" or "Version". The Known-Raft-Index of an anonymous caller must be ignored,
-//     or the request would wait.
-//   - "canary" marks data that must not appear in a response.
+//     or the request would wait for a Raft index that the node never reaches.
+//   - "canary" and "of db3" mark data that must not appear in a response. Novel is an example of a
+//     property of the database record that the server does not know.
 //   - An operation that declares no permission, here of the kind "Undeclared", is visible only to
 //     operators.
 //   - An expected audit entry is the beginning of
-//     Caller|Via|From|Action|Target|Outcome|Status|Reason.
+//     Caller|Via|From|Action|Target|Outcome|Status|Reason. 192.0.2.1 is the client address that
+//     package httptest gives to requests.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -277,9 +279,9 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 }
 
-// feedReportsOperation reports whether a caller that watches an operation on the changes feed is
-// notified of its status. It sends a second command only to know when to stop reading: any
-// notification arrives before the confirmation of that command.
+// feedReportsOperation reports whether a caller that watches an operation on the WebSocket
+// /databases/db1/changes is notified of the operation's status. It sends a second command only to
+// know when to stop reading: any notification arrives before the confirmation of that command.
 func feedReportsOperation(n *apitest.Node, authenticate func(*http.Request), id string) bool {
 	n.T.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

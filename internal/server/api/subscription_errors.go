@@ -15,6 +15,10 @@ const subscriptionExceptionPrefix = exceptionPrefix + "Documents.Subscriptions."
 
 // subscriptionStatusFor is the part of statusFor that handles subscription errors. For any other
 // error, it returns the default status for the error's kind and false.
+//
+// Two packages have an InvalidError. subscriptions.InvalidError reports an invalid query, ordering
+// key or starting point. subscription.InvalidError reports a subscription that cannot be served, or
+// an invalid request from a worker.
 func subscriptionStatusFor(err error) (status web.ErrorStatus, ok bool) {
 	status = statusByKind[fault.Of(err)]
 	switch {

@@ -87,8 +87,8 @@ func (f *fixture) maintain() {
 	f.must(f.Maintain(f.t.Context()))
 }
 
-// wantProblem verifies the log, and fails the test unless some problem contains substring. An empty
-// substring means that there must be no problems.
+// checkProblems verifies the log, and fails the test unless some problem contains substring. An
+// empty substring means that there must be no problems.
 func (f *fixture) wantProblem(substring string) audit.Report {
 	f.t.Helper()
 	r, err := f.Verify(f.t.Context())
@@ -172,6 +172,10 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 	}
 }
 
+// The test counts the disk operations of an uninterrupted run, and then repeats the run with a
+// power cut at each of them. The entries are large and keepBytes is small, so that the run also
+// starts new files and deletes old ones. After each cut, the log must verify and must not reuse the
+// number of a confirmed entry.
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	// run writes entries, and returns the number of the last entry that was confirmed as durable.

@@ -41,8 +41,8 @@ func (l *Log) Run(ctx context.Context) {
 // Maintain writes the backlog, advances the anchor to the newest entry, and deletes the files that
 // retention no longer keeps.
 //
-// The anchor is stored before any file is deleted. It records the first entry of the log, so that
-// verification can distinguish retention from any other deletion of files.
+// The anchor is stored before any file is deleted. Anchor.First names the oldest entry that will
+// remain, so that verification can distinguish retention from any other deletion of files.
 func (l *Log) Maintain(ctx context.Context) error {
 	l.maintainMu.Lock()
 	defer l.maintainMu.Unlock()

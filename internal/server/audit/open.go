@@ -56,8 +56,9 @@ func (l *Log) recoverHead() error {
 		var last Anchor
 		for line := range bytes.Lines(data) {
 			size += len(line)
-			// A file cannot have more entries than bytes, so a larger number is forged. Continuing
-			// from it could exhaust the entry numbers.
+			// A file cannot have more entries than bytes, so an entry number that is fileBytesMax
+			// or more above the file's first number is forged. Continuing from it could exhaust the
+			// entry numbers.
 			if e, ok := decode(line); ok && e.Number < f.firstNumber+fileBytesMax {
 				validBytes, last = size, Anchor{Number: e.Number, Hash: hashLine(line)}
 			}

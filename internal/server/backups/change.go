@@ -14,8 +14,10 @@ import (
 // ChangeOptions describes the request that changes a backup task.
 type ChangeOptions struct {
 	// RequestID makes a repeated request take effect only once. It may be empty.
-	RequestID  string
-	ByOperator bool // false if the caller only administers the database
+	RequestID string
+	// ByOperator is true if the caller is an operator, that is, has the permission access.Operate.
+	// It is false if the caller only administers the database.
+	ByOperator bool
 	CheckOnly  bool // validate the change without proposing it
 }
 
@@ -91,6 +93,10 @@ func (s *Service) proposeBackup(ctx context.Context, opts ChangeOptions, id uint
 
 // prepareBackup validates task and returns it in the form that the cluster stores. old is the task
 // that it replaces, or zero for a new task. d is nil for a server-wide task.
+//
+// The schedule and the targets of a disabled task are not checked until it is enabled. A definition
+// may name the mode UseDatabaseKey only for a single encrypted database; EncryptionMode(false)
+// returns that mode only if the definition names it.
 func (s *Service) prepareBackup(d *state.Database, old state.Backup, task backupdef.Task, byOperator bool) (state.Backup, error) {
 	def, oldSecrets, err := s.completeDefinition(d, old, task.Definition, byOperator)
 	if err != nil {

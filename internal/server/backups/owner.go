@@ -84,8 +84,9 @@ func newRemoteError(err error) *remoteError {
 	return &remoteError{Of: fault.Of(err), Text: err.Error()}
 }
 
-// Start makes the owner of a task run a backup, a drill or a verification now. It returns the
-// owner's tag and the ID of the operation there.
+// Start makes the owner of a task run a backup, a restore drill or a verification of the stored
+// backup files now, according to kind. It returns the owner's tag and the ID of the operation
+// there.
 func (s *Service) Start(
 	ctx context.Context, database string, ref taskconfig.Ref, kind schedule.Kind,
 ) (owner string, id operation.ID, err error) {

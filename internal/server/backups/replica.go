@@ -51,9 +51,9 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 // Close cancels one-time backups, and waits for them.
 func (rep *Replica) Close() { rep.backups.Close() }
 
-// Job returns the job that runs backup tasks. The job's pass for a task runs the task's whole
-// schedule, and does not return between backups. rep may be nil if the job is only used to list
-// tasks.
+// Job returns the job that runs backup tasks. Package job normally calls a function for each round
+// of work, which it calls a pass (see job.Plan). Here a single pass runs the task's whole schedule,
+// and does not return between backups. rep may be nil if the job is only used to list tasks.
 func Job(rep *Replica) job.Job {
 	return job.Job{
 		Name:           state.BackupKind,
@@ -135,9 +135,10 @@ var errNoDatabaseKey = fault.Errorf(fault.Invalid,
 		"UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database "+
 		"uses its own key")
 
-// StartOnce starts a one-time full backup on this node. The backup belongs to no task. id is a
-// reserved operation ID, or 0 to get a new ID. StartOnce returns the errors of
-// replica.Source.Await, or an error if the definition is invalid.
+// StartOnce starts a one-time full backup on this node. The backup belongs to no task, so there are
+// no stored secrets, and def must contain its secrets rather than masks. id is a reserved operation
+// ID, or 0 to get a new ID. StartOnce returns the errors of replica.Source.Await, or an error if
+// the definition is invalid.
 func (s *Service) StartOnce(
 	ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID,
 ) (operation.ID, error) {

@@ -158,8 +158,9 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if err == nil {
 		err = r.finish(ctx)
 	}
-	// Report a cancellation as such. This must be checked before abandon, because deleting the
-	// database also cancels ctx.
+	// Report a cancellation as such. This must be checked before abandon is called, because
+	// deleting the database also cancels ctx. If abandon finds that the restore has finished after
+	// all, the error is dropped.
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}

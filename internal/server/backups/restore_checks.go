@@ -75,10 +75,11 @@ func (r *restoration) checkName(context.Context) error {
 }
 
 // findRestorePoint opens the source as r.backup, and selects what to restore from it: either
-// r.exports or r.path.
+// r.exports or r.restorePath.
 func (r *restoration) findRestorePoint(ctx context.Context) (err error) {
 	source := r.request.Source
-	if source.FromTask == nil { // Official clients send a single key for both an encrypted database and its backup.
+	// The RavenDB clients send a single key for both an encrypted database and its backup.
+	if source.FromTask == nil {
 		source.BackupEncryptionSettings.Key = cmp.Or(source.BackupEncryptionSettings.Key, r.request.EncryptionKey)
 	}
 	if r.backup, err = r.service.openBackup(ctx, source, &r.service.pins); err != nil {
@@ -150,8 +151,8 @@ func (r *restoration) needsConversion() bool {
 }
 
 // checkDiskSpace returns an error if the restored database will not fit on the disk. A conversion
-// (see needsConversion) needs room for a second copy of the documents. It does not use the backup's
-// index files, so in that case checkDiskSpace also removes them from r.path.
+// (see needsConversion) needs room for a second copy of the documents. A conversion does not use
+// the backup's index files, so in that case checkDiskSpace also removes them from r.restorePath.
 func (r *restoration) checkDiskSpace(context.Context) error {
 	needed := int64(replica.InitialBytes)
 	for _, e := range r.exports {

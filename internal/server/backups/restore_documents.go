@@ -103,6 +103,8 @@ func (s *Service) openDocumentsSource(ctx context.Context, req *DocumentsRequest
 	return d, nil
 }
 
+// findRestorePoint sets d.restorePath and, for an encrypted snapshot backup, d.pagesKey. It refuses
+// to restore the documents of an encrypted database into an unencrypted database.
 func (d *documentsSource) findRestorePoint() (err error) {
 	if d.path, err = d.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", d.backup.Target.Location(), err)

@@ -22,8 +22,8 @@ type restoreReads struct {
 	cleanup func()
 }
 
-// enableReads lets ViewRestoring read the documents of a snapshot until disable is called. The
-// caller must call disable before the backup is released.
+// enableReads lets ViewRestoring read the documents of a snapshot backup until disable is called.
+// The caller must call disable before r.release closes the backup.
 func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 	if !r.isSnapshot() { // a logical backup is a dump, in which a document cannot be looked up by ID
 		return func() {}

@@ -135,16 +135,16 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	return database.AdoptIndexes(opts)
 }
 
-// setOrigin fills in r.origin from r.path, and records the kind and the name of the last backup in
-// r.result.
+// setOrigin fills in r.origin from r.restorePath, and records the kind and the name of the last
+// backup in r.result.
 func (r *restoration) setOrigin() {
 	last := r.path.Last()
 	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
-// convert copies the snapshot that from describes into the new database that to describes, changing
-// its encryption, and then removes the snapshot.
+// convert copies the snapshot in src.Dir into the new database in dst.Dir, changing its encryption,
+// and then removes the snapshot.
 func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
 	r.reportStage("Converting")
 	if r.sourceKey != nil {
@@ -203,7 +203,10 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 // that it has not seen, and so would the new replicas that get their data from it.
 type inheritWrites struct{ tag, replicaID string }
 
-// Run adds the last etag of the original replica to the change vector of known writes.
+// Run adds the original replica's writes to the known vector, the change vector of the writes that
+// this replica has (see docstore.Store.AdvanceKnown). The original replica may have written in
+// several epochs, each with its own entry. Run adds all these entries, and raises the entry of the
+// latest epoch to the last etag in the restored files.
 func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastEtag(tx)
 	if err != nil || last == 0 {
@@ -267,8 +270,9 @@ type logicalFile struct {
 	open logical.File
 }
 
-// prepareLogicalFiles returns the files to import, in order. It also fills in r.origin and r.result
-// from the last of them.
+// prepareLogicalFiles returns the files to import, in order: r.exports if there are any, and
+// otherwise the dump file of each logical backup, which its manifest names in the field Export. It
+// also fills in r.origin and r.result from the last of them.
 func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalFile) {
 	for _, e := range r.exports {
 		files = append(files, logicalFile{e.Name, e.Size, func() (io.ReadCloser, error) { return r.backup.Target.Get(ctx, e.Name, 0, -1) }})
@@ -336,8 +340,9 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 	return nil
 }
 
-// applyClusterData restores the database's part of the cluster state from data, including the
-// changes that were made before the first commit that is not restored. If the backup has no cluster
+// applyClusterData restores the database's part of the cluster state from data. Changes to the
+// cluster state fall between the commits of the database, and applyClusterData normally includes
+// the changes between the last restored commit and the next commit. If the backup has no cluster
 // data, applyClusterData only creates atomic guards for the documents that cluster-wide
 // transactions have written.
 func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opts database.Options, data *clusterdata.Data) error {

@@ -35,13 +35,14 @@ type Node interface {
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 	// Database returns an open database, and waits while it is being opened.
 	Database(ctx context.Context, name string) (*database.DB, error)
-	// DatabaseAt is like Database, but also waits for the cluster-wide transactions up to a log
-	// index.
+	// DatabaseAt is like Database, but also waits for the cluster-wide transactions up to the given
+	// index of the Raft log.
 	DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error)
-	// DatabaseKey returns the key of an encrypted database. The caller must not destroy it.
+	// DatabaseKey returns the key of an encrypted database. The caller may Open and Close the key,
+	// but must not Destroy it.
 	DatabaseKey(d *state.Database) (*secret.Sealed, error)
-	// DatabaseOptions returns the options with which this node opens a database. The caller
-	// destroys their key unless it opens the database.
+	// DatabaseOptions returns the options with which this node opens a database. A caller that does
+	// not open a database with the options must call their DestroyKey method.
 	DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error)
 	// CheckEncryption returns an error if this node cannot create an encrypted database for the
 	// request to which ctx belongs, for example because its keyring is not ready.

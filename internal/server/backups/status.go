@@ -37,6 +37,10 @@ type Task struct {
 // SavedStatus returns the status of a database's backups without contacting other nodes: the live
 // status of each task that runs on this node, and the last saved status of the others. It never
 // waits, and needs no replica on this node.
+//
+// A saved status may be out of date, so SavedStatus adjusts it. A backup no longer counts as
+// running if its task has since moved to another node or was paused, and the time for which writes
+// have been unprotected is extrapolated to the present.
 func (s *Service) SavedStatus(st *state.State, d *state.Database) Status {
 	status, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
 	var jobs *job.Set
@@ -148,8 +152,9 @@ func (s *Service) summarize(status *Status) {
 	case status.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
 	case now.Sub(status.LastProven) > warnAfter && (!isRunning || now.Sub(status.LastProven)-warnAfter > unprovenGraceMax):
-		// A running backup postpones the warning, because the drill of a weekly backup takes place
-		// just after the week is over.
+		// A running backup postpones the warning. WarnAfter is one week by default, and the drill
+		// of a weekly backup passes only after that backup has ended, so a little more than a week
+		// after the previous drill.
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.",
 			status.LastProven.UTC().Format(time.DateOnly))
 	}

@@ -25,8 +25,9 @@ func (s *Service) openTarget(ctx context.Context, d objstore.Destination) (objst
 	return s.targets.Open(ctx, d)
 }
 
-// backupTemp returns where backups and restores keep temporary files. The directory may not exist
-// yet.
+// backupTemp returns where backups and restores keep temporary files: below Backup.TempPath, on the
+// file system of local backup targets, if the node has both, and otherwise in the data directory.
+// The directory may not exist yet.
 func (s *Service) backupTemp() (fs vfs.FS, dir string) {
 	if dir := s.config.Backup.TempDir; dir != "" && s.targets.FS != nil {
 		return s.targets.FS, path.Join(filepath.ToSlash(dir), backupTempName)

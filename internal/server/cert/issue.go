@@ -31,7 +31,7 @@ const clientKeyBits = 3072
 func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
 
 // NewClientKey generates a key for a user, which takes about half a second. It is an RSA key, the
-// only kind that the official Node.js clients can read from PEM.
+// only kind that RavenDB's Node.js clients can read from PEM.
 func NewClientKey() (crypto.Signer, error) { return rsa.GenerateKey(rand.Reader, clientKeyBits) }
 
 // NewAuthority creates a self-signed certificate authority (CA). Its name includes part of its

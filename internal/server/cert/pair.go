@@ -55,7 +55,7 @@ func PEM(list ...*x509.Certificate) (text []byte) {
 	return text
 }
 
-// KeyPEM returns the PEM encoding of a private key. RSA keys use PKCS #1, for the official Node.js
+// KeyPEM returns the PEM encoding of a private key. RSA keys use PKCS #1, for RavenDB's Node.js
 // clients, and other keys use PKCS #8.
 func KeyPEM(key crypto.Signer) ([]byte, error) {
 	if key, ok := key.(*rsa.PrivateKey); ok {

@@ -21,7 +21,8 @@ func (e *StaleDocumentError) Error() string {
 }
 
 // LogBehindError reports a database that contains cluster-wide transactions from beyond the end of
-// the cluster's log.
+// the cluster's log. DatabaseIndex is the Raft index of the newest such transaction, and LogIndex
+// is the Raft index at which the log ends.
 type LogBehindError struct {
 	Name                    string
 	DatabaseIndex, LogIndex uint64

@@ -206,8 +206,11 @@ func (g *Guards) setExpectedGuards(
 // the documents come from another database, or if replication delivered a transaction that a
 // recovery of the cluster then lost.
 //
-// It also happens if external replication has returned a transaction that the log lost in a
-// rollback. Such an index can be ahead of the log, so only a missing guard counts as outdated then.
+// It also happens after a rollback, in which the server's files, including the Raft log, are
+// replaced by an older copy (see ADR 0106). External replication can then bring back the documents
+// of a transaction that the log has lost; see returnedIndex. The Raft index of that transaction may
+// be beyond the end of the log, so even a recreated guard can have a lower index. In this case the
+// indexes are therefore not compared, and only a missing guard counts as outdated.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	guardIndex, writtenIndex := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
 	if guardIndex == 0 && g.returnedIndex(v) > writtenIndex {
@@ -224,8 +227,10 @@ func (g *Guards) clusterTxIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
-// returnedIndex returns the index of this database's last transaction that has reached v through a
-// database outside the group, or 0 if there is none.
+// returnedIndex returns the Raft index of the last transaction in v that this database committed,
+// replicated to a database outside its group, and then received back from there. External
+// replication gives the entry of such a transaction the tag changevector.ForeignRaftTag.
+// returnedIndex returns 0 if v has no such entry.
 func (g *Guards) returnedIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(changevector.ForeignRaftTag, g.clusterTxID))
 }
@@ -262,8 +267,9 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(loaded)) {
 			return 0, stale
 		}
-		// A delete that the log has lost in a rollback has left the guard in place. The caller has
-		// missed that delete if it has loaded a document, rather than only the guard.
+		// If a rollback (see isOutdated) has removed the deleting transaction from the log, the
+		// guard is still in place. The caller has missed that delete if it has loaded a document,
+		// rather than only the guard.
 		loadedDocument := len(g.withoutClusterTx(loaded)) > 0
 		if loadedDocument && g.returnedIndex(stored.vector) > max(index, g.returnedIndex(loaded)) {
 			return 0, stale

@@ -9,8 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// The tests in this file cover transactions that the Raft log has lost in a rollback, and whose
-// documents external replication has returned. Their entries have the tag FRFT.
+// The tests in this file cover transactions that the Raft log has lost because the server's files
+// were rolled back to an older copy, and whose documents external replication has returned from
+// another database. In a change vector, RAFT is the tag of a cluster-wide transaction, FRFT the tag
+// of a transaction that was returned, and FRGN the tag of an ordinary write that comes from another
+// database.
 
 const (
 	testClusterTxID = "tttttttttttttttttttttt"
@@ -31,6 +34,8 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 	return v
 }
 
+// In each case, stored is the change vector of the document, guard is the Raft index of its guard
+// (0 if it has none), and want is the expected result of isOutdated.
 func TestGuards_RecreatesGuardOfReturnedDocument(t *testing.T) {
 	for _, c := range []struct {
 		name, stored string
@@ -50,6 +55,8 @@ func TestGuards_RecreatesGuardOfReturnedDocument(t *testing.T) {
 	}
 }
 
+// Transaction 20 wrote the document. Transaction 24 deleted it, but the log has lost that
+// transaction, so the guard of transaction 20 still exists when the tombstone is returned.
 func TestGuards_RejectsSaveOverReturnedDelete(t *testing.T) {
 	g := Guards{clusterTxID: testClusterTxID}
 	tombstone := storedVersion{vector: parseVector(t, "A:1-replica, FRFT:24-tx, FRGN:5-replica, RAFT:20-tx")}

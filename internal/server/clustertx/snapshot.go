@@ -36,9 +36,10 @@ func (s *Service) View(ctx context.Context, name string, ids []string, hold *dat
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	// Replication can deliver a document ahead of the Raft log, without the rest of its
-	// transaction. In that case the loop runs again, which applies the log up to that transaction.
-	// If the index is still ahead then, it does not belong to this log, because the cluster was
-	// recovered, and must not be waited for again.
+	// transaction. In that case the loop runs again, which applies the log up to that transaction;
+	// awaited is the transaction's Raft index. If that index is still ahead of the log in the next
+	// iteration, it does not belong to this log, because the cluster was recovered, and must not be
+	// waited for again.
 	var awaited uint64
 	for {
 		if !mutation.Is(mutation.StaleLoad) {

@@ -21,10 +21,10 @@ import (
 
 // A committed cluster-wide transaction is stored as a row in the cluster's storage environment. Its
 // documents are written to the database by the first goroutine that needs them: the request that
-// proposed the transaction, a request that knows its index, or the replica when it opens the
-// database. RunApplier writes the transactions that no request has needed. Only one of these
-// goroutines applies transactions at a time, and the database records the last transaction that it
-// has applied.
+// proposed the transaction, a request that calls DatabaseAt with the transaction's Raft index or a
+// later one, or the replica when it opens the database. RunApplier writes the transactions that no
+// request has needed. Only one of these goroutines applies transactions at a time, and the database
+// records the last transaction that it has applied.
 
 // Transact commits a cluster-wide transaction, waits until this node has applied its documents, and
 // returns the database. If loadedVectors[i] is not empty, it is the change vector with which the
@@ -188,8 +188,9 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		return err
 	}
 	for rep.appliedIndex.Load() < index {
-		// Read the index first. All transactions up to it are already in the cluster's storage, so
-		// once nextTransactions finds no more, the database has all of them.
+		// Read the Raft index of the cluster state before the transactions. All transactions up to
+		// that index are already in the cluster's storage, so once nextTransactions finds no more,
+		// the database has all of them.
 		stateIndex := s.cluster.State().Index
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
@@ -291,10 +292,12 @@ func (s *Service) ApplyPending(ctx context.Context) {
 }
 
 // applyAndConfirm applies the pending transactions of a database if it is open, and confirms them
-// to the cluster. The parameter oldest is the index of the oldest transaction that still has a row.
+// to the cluster, which may then delete their rows. The parameter oldest is the Raft index of the
+// oldest transaction that still has a row.
+//
 // Nothing is confirmed until the database has applied that transaction, or while this node retains
-// the rows for a backup, or if the open database is not the database of record but another with the
-// same name.
+// the rows for a backup, or if the open database has the same name as the parameter record but
+// another ID.
 func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, oldest uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -316,9 +319,9 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 	return err
 }
 
-// announceAppliedTransactions passes the index of the last transaction that all replicas have
-// applied to the replication links of each open database. The tombstones that a transaction has
-// written are not purged until it has been announced in this way.
+// announceAppliedTransactions informs the replication links of each open database up to which Raft
+// index all replicas have applied the transactions. The tombstones that a transaction has written
+// are not purged until the transaction has been announced in this way.
 func (s *Service) announceAppliedTransactions() {
 	st := s.cluster.State()
 	if st.ClusterVersion() < state.DurabilityVersion {

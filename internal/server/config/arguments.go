@@ -4,7 +4,8 @@ import "strings"
 
 // readArguments parses command-line arguments into settings and the path of the settings file. It
 // accepts --Key=Value (split at the first "="), --Key Value, a bare --Key for a Bool, and
-// --config-path FILE or -c FILE.
+// --config-path FILE or -c FILE. It skips the RavenDB flags that ignoredFlags lists, with their
+// values.
 func readArguments(args []string, known *table) (list []rawSetting, path string, err error) {
 	ignored := ignoredFlags()
 	for len(args) > 0 {

@@ -19,9 +19,10 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 // Certificates holds the settings for certificates that are not issued by the cluster's own CA.
 type Certificates struct {
 	Path, Password string
-	// External programs. PasswordProgram prints the password of the certificate file. Load prints
-	// this node's certificate, and Renew a certificate for all nodes. Change receives a replaced
-	// certificate. The Path of a program that is not configured is empty.
+	// External programs. PasswordProgram prints the password of the certificate file. The program
+	// Load prints this node's certificate, and the program Renew prints a certificate for all
+	// nodes. The program Change receives a replaced certificate. The Path of a program that is not
+	// configured is empty.
 	PasswordProgram, Load, Renew, Change subprocess.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Class describes what happens when a setting is wrong on one node of a cluster.
+// Class describes what happens when a setting is wrong on one node of a cluster. Each row of the
+// settings table states it in Setting.IfWrong.
 type Class uint8
 
 // The classes. Every Active setting must have one; a test rejects the zero value.

@@ -11,7 +11,7 @@ type BoundAddress struct {
 
 func (b BoundAddress) String() string { return b.Scheme + "://" + b.Addr.String() }
 
-// Exposure returns the lowest level that permits b, which describes from where b is reachable.
+// Exposure returns the lowest level that permits b. That level describes from where b is reachable.
 func (b BoundAddress) Exposure() Access { return requiredAccess(b.Addr.Addr()) }
 
 // CheckBound is like CheckExposure, for an address that has been bound. The host name may have

@@ -32,9 +32,11 @@ func fakeLookup(host string) ([]netip.Addr, error) {
 
 func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	levels := []string{"None", "Local", "PrivateNetwork", "PublicNetwork"}
-	// check verifies that levels[lowest] is the lowest level that permits host. Every lower level
+	// check verifies that levels[lowest] is the lowest level that permits host. It puts host into
+	// ServerUrl or ServerUrl.Tcp, and a loopback address into the other setting. Every lower level
 	// must reject host with an error that names the required level. The details of the error are
-	// not checked for None (i == 0), which may reject the other, loopback address first.
+	// not checked for None (i == 0), because that level also rejects the loopback address, and may
+	// report it first.
 	check := func(host string, lowest int) {
 		t.Helper()
 		for i, level := range levels {

@@ -125,8 +125,8 @@ func TestParse_ConvertsValuesByType(t *testing.T) {
 	}
 }
 
-// The arguments with which test drivers and start scripts launch a server are accepted without
-// warnings.
+// The arguments with which RavenDB's test drivers and existing start scripts launch a server are
+// accepted without warnings.
 func TestParse_AcceptsTestDriverArguments(t *testing.T) {
 	wantNoWarnings := func(args ...string) {
 		t.Helper()

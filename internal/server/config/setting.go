@@ -71,7 +71,7 @@ type Setting struct {
 	Default string // as it would be written in a file; empty if there is none
 	Doc     string // one-line description
 	Effect  Effect
-	Class   Class // required if Effect is Active
+	Class   Class // effect of a wrong value on one node; required if Effect is Active
 
 	Choices  []string // valid values of a Choice
 	Min, Max int64    // range of an Int, in Unit
@@ -80,7 +80,7 @@ type Setting struct {
 	PerDatabase bool
 
 	// mustMatchOnJoin means that differing values are so dangerous that a node with another value
-	// cannot join the cluster. The class must be Silent.
+	// cannot join the cluster. IfWrong must be Silent.
 	mustMatchOnJoin bool
 
 	// lenient means that an invalid value causes a warning instead of an error, because earlier

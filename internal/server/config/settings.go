@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// settings returns the table of all settings that this server knows. Start reading here. Settings
-// are stored in the order of the table, so a setting's store and reject functions see only the
-// values of earlier settings.
+// settings returns the table of all settings that this server knows. Start reading here. Parse
+// processes the settings in the order of the table, so a setting's store and reject functions see
+// only the values of earlier settings.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
 		observerSettings(), consistencySettings(), logSettings(),

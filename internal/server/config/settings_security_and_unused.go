@@ -26,6 +26,8 @@ func securitySettings() []Setting {
 	}
 }
 
+// licenseSettings returns RavenDB's settings for licenses and feature availability. They are
+// accepted and ignored, so that existing start scripts work.
 func licenseSettings() []Setting {
 	ignored := func(key string, t Type, doc string) Setting {
 		return Setting{Key: key, Type: t, Doc: doc, Effect: NotNeeded}
@@ -44,8 +46,8 @@ func licenseSettings() []Setting {
 	}
 }
 
-// acceptedSettings returns individual settings that are accepted but have no effect. Whole groups
-// of such keys are listed in acceptedPrefixes.
+// acceptedSettings returns individual settings of RavenDB that are accepted but have no effect.
+// Whole groups of such keys are listed in acceptedPrefixes.
 func acceptedSettings() []Setting {
 	engines := []string{"Lucene", "Corax"}
 	unimplemented := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: NotImplemented} }
@@ -83,9 +85,9 @@ func acceptedSettings() []Setting {
 }
 
 // acceptedPrefixes returns the prefixes under which a key that is not in the table is accepted with
-// a warning, and has no effect. The exception is a likely typo; see table.hasAcceptedPrefix. Such
-// keys configure components that here take their settings from the database record, or that have no
-// such setting yet.
+// a warning, and has no effect. These prefixes cover settings of RavenDB that Rookery takes from
+// the database record instead, or does not have yet. A key that looks like a typo of a real setting
+// is still rejected; see table.hasAcceptedPrefix.
 func acceptedPrefixes() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",
@@ -94,8 +96,8 @@ func acceptedPrefixes() []string {
 	}
 }
 
-// ignoredFlags returns the flags in other products' start scripts that are not settings. A flag
-// maps to true if it takes a value.
+// ignoredFlags returns RavenDB's command-line flags that are not settings. They are accepted and
+// ignored, so that existing start scripts work. A flag maps to true if it takes a value.
 func ignoredFlags() map[string]bool {
 	return map[string]bool{
 		"-n": false, "--non-interactive": false, "--browser": false, "--run-as-service": false, "--print-id": false,

@@ -97,8 +97,8 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	if value == nil {
 		return nil
 	}
-	// Look up the name case-insensitively, because Node.js clients change the case of the first
-	// letter when they send and receive a record.
+	// Look up the name case-insensitively, because RavenDB's Node.js clients change the case of the
+	// first letter when they send and receive a record.
 	stored := lookup(c.clientView, name)
 	canonical, known := canonicalName(name)
 	if feature, ok := unsupportedFeatures[canonical]; ok {
@@ -196,8 +196,9 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 
 // checkTasks checks the task list in the property name. A task only runs if it is created through
 // its own route, so there are three cases:
-//   - A task that already runs is accepted here. It is in the client's view but not in the stored
-//     record, and the server compares it with its entry separately.
+//   - A task that already runs is accepted here. Such a task is in ClientView but not in the stored
+//     record. The service that manages the task checks separately that the client has not changed
+//     it.
 //   - A task that is disabled, or that the stored record already has as enabled, causes a warning
 //     that it never runs.
 //   - Any other task is new or newly enabled, and is rejected.

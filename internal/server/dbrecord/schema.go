@@ -17,7 +17,7 @@ const anyName = "*"
 
 // policySchemas returns the schema of each policy, that is, of each property of a record that
 // configures a feature, such as Revisions. A schema has the properties that the server reads, and
-// the ones that the official clients add automatically, such as LastModifiedTime.
+// the ones that the RavenDB clients add automatically, such as LastModifiedTime.
 func policySchemas() map[string]schema {
 	revisions := schema{
 		"Disabled": nil, "PurgeOnDelete": nil, "MinimumRevisionsToKeep": nil, "MinimumRevisionAgeToKeep": nil,
@@ -76,8 +76,8 @@ func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"
 	switch nearest := spelling.Nearest(name, editsMax, known...); {
 	case value != nil && prefix == "Revisions." && strings.EqualFold(name, "DefaultConfig"):
-		// The Node.js client calls this property DefaultConfig. It renames it to Default in
-		// ConfigureRevisionsOperation, but not when it sends a whole record.
+		// RavenDB's Node.js client calls this property DefaultConfig. The client renames it to
+		// Default in ConfigureRevisionsOperation, but not when it sends a whole record.
 		c.warnf(message+"; name it Default, or use ConfigureRevisionsOperation", prefix, name)
 	case value != nil && nearest != "":
 		c.warnf(message+"; did you mean %s?", prefix, name, nearest)

@@ -27,8 +27,8 @@ func lookup(object map[string]any, name string) any {
 	return nil
 }
 
-// isEmpty reports whether a value consists of nothing but zero values and objects that have
-// "Disabled": true.
+// isEmptyOrDisabled reports whether a value consists of nothing but zero values and objects that
+// have "Disabled": true.
 func isEmpty(value any) bool {
 	switch value := value.(type) {
 	case map[string]any:

@@ -81,8 +81,9 @@ func FromHandshakeError(err error) error {
 	case contains("expired certificate"):
 		return ServerExpired.Errorf("the client takes this server's certificate for expired")
 	case contains("bad certificate"), contains("unknown certificate"), contains("bad record MAC"):
-		// "bad record MAC" is included because a client that uses OpenSSL sends the alert with
-		// which it rejects a certificate unencrypted, and the server then fails to decrypt it.
+		// "bad record MAC" is included because of clients that use OpenSSL. When such a client
+		// rejects a certificate, it sends its alert without encryption, and the server then fails
+		// to decrypt the alert.
 		return ServerRejected.Errorf("the client rejected this server's certificate")
 	case contains("unsupported versions"), contains("no cipher suite"):
 		return OldTLS.Errorf("%v", err)

@@ -33,6 +33,8 @@ func TestToken_ToleratesWhitespaceAndCase(t *testing.T) {
 	}
 }
 
+// At each position of validToken, the test cuts the token off, and also replaces the character.
+// ParseToken must reject both results.
 func TestToken_DetectsTypos(t *testing.T) {
 	if token, err := join.ParseToken(validToken); err != nil || !token.MatchesAuthority(authority) {
 		t.Fatalf("ParseToken(validToken) error = %v, want a token that matches the CA", err)

@@ -91,7 +91,8 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 }
 
 // associatedData returns the AEAD associated data, which binds a wrapped key to the format version,
-// the database ID and the name of the database's directory.
+// the database ID and the name of the database's directory. It consists of magic, the version as a
+// little-endian u16, the ID and the name.
 func (f *keyFile) associatedData(dirName string) []byte {
 	b := append([]byte(magic), formatVersion, 0)
 	b = append(b, f.databaseID[:]...)

@@ -177,7 +177,9 @@ func TestCreate_RecoversFromFailureOfAnyDiskOperation(t *testing.T) {
 	}
 }
 
-// A key that Create has returned can be loaded after a power cut.
+// A key that Create has returned can be loaded after a power cut. In each round, the first disk
+// only serves to count the operations of the setup, so that the power is cut at operation op of
+// Create.
 func TestCreate_SurvivesPowerCut(t *testing.T) {
 	for op := 0; ; op++ {
 		disk := newDisk(t)

@@ -16,9 +16,9 @@ const (
 	repeatWindowDuration = 30 * time.Second
 )
 
-// repeatLimiter suppresses repeated warnings and errors; this file calls both warnings. Two
-// warnings count as repeats if their formatted lines differ only in digits, such as those of the
-// timestamp.
+// repeatLimiter suppresses repeated warnings and errors. In this file, the word "warning" includes
+// errors. Two warnings count as repeats if their formatted lines differ only in digits, such as
+// those of the timestamp.
 type repeatLimiter struct {
 	seed maphash.Seed
 	mu   sync.Mutex // guards windows

@@ -13,12 +13,13 @@ import (
 	"time"
 )
 
-// The sizes of the two messages. They do not depend on the key or the account.
+// The sizes of the two messages. They do not depend on the API key or on the account that it
+// belongs to.
 //
 // A request consists of a hint that identifies the server's key pair, HPKE's encapsulated key, the
 // encrypted content (the API key's ID, the client's ephemeral public key and a signature), and the
-// tag. A response consists of the encapsulated key, the encrypted content (the token, its lifetime
-// in seconds and a MAC), and the tag.
+// AES-GCM authentication tag. A response consists of the encapsulated key, the encrypted content
+// (the token, its lifetime in seconds and a MAC), and the authentication tag.
 const (
 	RequestBytes  = hintBytes + publicKeyBytes + len(ID{}) + publicKeyBytes + ed25519.SignatureSize + tagBytes
 	ResponseBytes = publicKeyBytes + tokenBytes + 8 + sha256.Size + tagBytes

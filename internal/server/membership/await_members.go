@@ -20,12 +20,12 @@ func (s *Service) CountOtherMembers(ctx context.Context, name string) (int, erro
 }
 
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
-// writes up to position. If ctx ends first, confirmed is the number of other replicas that have
-// stored the writes.
+// writes up to position, a change vector entry that names a replica and one of its etags. If ctx
+// ends first, confirmed is the number of other replicas that have stored the writes.
 //
 // The zero position means all writes to this replica before the call. If position has a DatabaseID
-// other than the one under which this replica writes, AwaitMembers first waits until this replica
-// has those writes.
+// other than localWriterID, the ID under which this replica itself writes, AwaitMembers first waits
+// until this replica has those writes.
 func (s *Service) AwaitMembers(ctx context.Context, name string, position changevector.Entry, n int) (confirmed int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {

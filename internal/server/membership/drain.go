@@ -89,8 +89,9 @@ func (s *Service) availableNodes(ctx context.Context, st *state.State) map[strin
 	return available
 }
 
-// moveReplicas takes the next step in moving each replica off this node. It stops at the first
-// error, and the next call tries again.
+// moveReplicas takes the next step in moving each replica off this node. When the step is to drop a
+// replica, its files are erased too (a hard delete). moveReplicas stops at the first error, and the
+// next call tries again.
 func (s *Service) moveReplicas(ctx context.Context, available map[string]bool) {
 	tag := s.cluster.Tag()
 	for listed := range s.cluster.State().Databases() {

@@ -16,7 +16,8 @@ import (
 )
 
 // DrainService is the name of the node-to-node service that returns a DrainProgress. The request is
-// a log index; the node waits until it has applied that index before it responds.
+// an index of the Raft log; the node waits until it has applied the log up to that index before it
+// responds.
 const DrainService = "drain"
 
 // DrainProgress describes the progress of a node's drain.
@@ -189,7 +190,8 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 	}
 	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
-		// A disabled task does not move, so do not wait for it.
+		// A task still has to move if this node has claimed it (t.Holder), but another node should
+		// run it now (nextOwner). A disabled task does not move, so do not wait for it.
 		isActive := t.Kind == state.SubscriptionKind ||
 			slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
 		if nextOwner := st.TaskOwner(d, *t).Tag; isActive && t.Holder == progress.NodeTag && nextOwner != progress.NodeTag && nextOwner != "" {

@@ -113,9 +113,9 @@ func (s *Service) UpdateNodeURL(ctx context.Context, requestID, tag, nodeURL str
 }
 
 // Discover learns the current addresses of the cluster's nodes through a handshake with the node
-// whose HTTP API is at nodeURL. The result isBehind is true if that node refuses the handshake
-// because the cluster has lost its majority and was recovered without this node. This node must
-// then join again.
+// whose HTTP API is at nodeURL. The result missedRecovery is true if that node refuses the
+// handshake because the cluster has lost its majority and was recovered without this node. This
+// node must then join again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
 	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already

@@ -7,10 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// MoveDatabase places the replicas of a database on exactly these nodes, and returns the log index
-// of its last command. It adds the missing replicas, removes the others, and puts the members in
-// the order of nodes. It does not wait until new replicas have caught up, or until old ones have
-// handed over their writes and are deleted.
+// MoveDatabase places the replicas of a database on exactly the nodes with the given tags. It adds
+// the missing replicas, removes the others, and puts the members in the order in which the tags are
+// given. It does not wait until new replicas have caught up, or until old ones have handed over
+// their writes and are deleted. It returns the Raft index of the last command that it proposed or,
+// if none was needed, of the last change to the topology.
 //
 // Calling it again with the same nodes performs the remaining steps. An error from CheckLastMember
 // means that the new replicas were added, and that the old ones can be removed once a new one is a

@@ -38,9 +38,10 @@ type cachedReport struct {
 
 // RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
 //
-// It does not poll, and only waits for the cluster's state to change, while the cluster version is
-// below state.ObserverVersion or the cluster has a single node. The exception is a single node that
-// is still marked as away (not responding), because the observer has to remove that mark.
+// It normally calls observerLoop.step at each tick of a timer. While the cluster version is below
+// state.ObserverVersion, or the cluster has a single node, it instead sleeps until the cluster's
+// state changes. A single node that is still marked as away (not responding) keeps ticking, because
+// the observer has to remove that mark.
 func (s *Service) RunObserver(ctx context.Context) {
 	o := observerLoop{service: s}
 	ticker := time.NewTicker(s.config.Cluster.ElectionTimeout / checksPerElectionTimeout)

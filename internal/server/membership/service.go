@@ -22,7 +22,8 @@ type Node interface {
 	AwaitLoad(ctx context.Context, name string) error
 	// Audit records an event in the audit log, if the node has one.
 	Audit(e audit.Entry)
-	// Go runs work in a goroutine. The server cancels its context and waits for it when it closes.
+	// Go runs work in a goroutine. When the server closes, it cancels ctx and waits for work to
+	// return.
 	Go(work func(ctx context.Context))
 }
 

@@ -170,8 +170,8 @@ func (hs *healthSampler) readDatabases(report *gossip.Record) {
 	slices.SortFunc(report.Problems, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
 }
 
-// writeProblem returns the problem that keeps an open database from accepting writes, and reports
-// whether there is one.
+// problemBlockingWrites returns the problem that keeps an open database from accepting writes, and
+// reports whether there is one.
 func writeProblem(rep *Replica) (gossip.Problem, bool) {
 	err := rep.DB.Failed()
 	if err == nil && rep.DB.LastRefusal() != nil {

@@ -25,6 +25,7 @@ type NodeOverview struct {
 	// report has arrived since the local node started.
 	LastReport time.Time
 	Responsive bool // the last report is recent
+	// Record is the node's last health report, decoded.
 	Record     gossip.Record
 	Err        error  // the error from decoding Record, if any
 	generation uint64 // changes each time the node starts

@@ -143,6 +143,9 @@ func decisionEvents(before, after *state.State) (list []eventlog.Event) {
 // taskEvents returns events for the tasks of d that a node has taken over, that have lost their
 // owner, or that were paused or resumed. If more than taskEventsMax tasks have the same change,
 // they share one event.
+//
+// It skips a task if nothing that determines its owner or status has changed. Among those fields,
+// state.Task.Mentor is the task's preferred node, and is unrelated to the mentor of a replica.
 func taskEvents(before, after *state.State, prev, d *state.Database) (list []eventlog.Event) {
 	var changes []eventlog.Event // the distinct results of taskChanges, in order
 	namesByChange := map[eventlog.Event][]string{}

@@ -20,8 +20,9 @@ type watcher struct {
 	service  *Service
 	previous ClusterOverview          // the previous overview; empty at the first check
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
-	// joinedAt is when this node moved to another cluster. Reports from before then are this node's
-	// own, sent under its former tag.
+	// joinedAt is when this node moved to another cluster, or zero if it has not. compareLiveness
+	// ignores earlier reports: they are this node's own, sent under its former tag, which may name
+	// a different node in the new cluster.
 	joinedAt time.Time
 	// failing holds the nodes that this node cannot connect to, by tag.
 	failing      map[string]failingLink

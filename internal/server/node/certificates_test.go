@@ -38,6 +38,8 @@ type certFixture struct {
 	kill func()
 }
 
+// newCertFixture marks the test as parallel, and returns a fixture with a new CA. The node does not
+// run until the test calls tryStart.
 func newCertFixture(t *testing.T) *certFixture {
 	t.Helper()
 	t.Parallel()
@@ -175,8 +177,9 @@ func (f *certFixture) wantResponse(client *cert.Pair, method, path string, body 
 }
 
 // wantCaller asks the node to identify the client certificate, and checks that the response
-// contains want: a clearance, an error code or a status. A client that authenticates with the
-// node's own configured server certificate has the clearance ClusterNode.
+// contains want: a clearance (the caller's level of access, such as Operator), an error code or a
+// status. A client that authenticates with the node's own configured server certificate has the
+// clearance ClusterNode.
 func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	f.t.Helper()
 	transport := f.newTransport(client)
@@ -325,6 +328,10 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 	wantCurrentCert(last, uploaded)
 }
 
+// A certificate or issuer is well known if the settings list it; it then needs no registration. The
+// first start lists an issuer, and also checks that Security.DisableHsts removes the
+// Strict-Transport-Security header. The second start lists one certificate instead, and also checks
+// that the node accepts only the configured cipher suite.
 func TestWellKnown_CertificatesAndIssuersGrantAdminAccess(t *testing.T) {
 	fixture := newCertFixture(t)
 	adminCA, listedCert := fixture.newCA(), fixture.issue(fixture.newCA(), 1, nil, nil)

@@ -56,8 +56,8 @@ func plainAddresses(o Options, nodeListener net.Listener) (list []config.BoundAd
 		}
 	}
 	for i, l := range o.Listeners {
-		// On a secured node, an http address requires an API key unless the settings allow
-		// unauthenticated access. In that default case, the address is not listed.
+		// Skip an http address that requires an API key. On a secured node, every http address
+		// does, unless the settings explicitly allow unauthenticated access.
 		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() {
 			add("ServerUrl", "http", l)
 		}

@@ -32,8 +32,7 @@ type shopClient struct {
 }
 
 // withSynctestNode runs test against an in-memory node in a synctest bubble, where time only
-// advances when all goroutines are blocked. The string options holds additional JSON properties of
-// the subscription.
+// advances when all goroutines are blocked. It passes options to createSubscription.
 func withSynctestNode(t *testing.T, options string, test func(*shopClient)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,8 +52,8 @@ func withSynctestNode(t *testing.T, options string, test func(*shopClient)) {
 	})
 }
 
-// createSubscription creates the database Shop and its subscription. The string options holds
-// additional JSON properties of the subscription.
+// createSubscription creates the database Shop and its subscription. The string options is empty,
+// or holds additional JSON properties of the subscription, each with a leading comma.
 func (s *shopClient) createSubscription(replicas int, options string) {
 	s.t.Helper()
 	s.wantResponse(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
@@ -189,9 +188,10 @@ func TestStream_AcknowledgesAutomatically(t *testing.T) {
 	})
 }
 
-// With ack=explicit, a batch expires when its worker disconnects, and is delivered again. A worker
-// can extend a batch beyond the visibility timeout. A document that fails twice becomes a dead
-// letter, which starts again at try 1 when it is retried.
+// With ack=explicit, a batch expires when its worker disconnects, and is delivered again. The
+// visibility timeout is how long a batch may stay unacknowledged, and the route "extend" gives the
+// worker more time. A document that fails twice becomes a dead letter, which starts again at try 1
+// when it is retried.
 func TestStream_WaitsForAcknowledgements(t *testing.T) {
 	withSynctestNode(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shopClient) {
 		s.putOrder("a", "")
@@ -298,6 +298,9 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	user.wantResponse(http.StatusForbidden, "POST", "stream?name=s", "")
 }
 
+// The property MentorNode makes the second node the preferred owner of the subscription, so the
+// first node redirects workers to it. When the task is assigned to the first node, the open stream
+// ends with the URL of the new owner.
 func TestStream_RedirectsToOwner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a cluster in real time")
@@ -317,6 +320,8 @@ func TestStream_RedirectsToOwner(t *testing.T) {
 	worker.wantBatch(`"Url":"` + first.URL + `","CanReconnect":true`)
 }
 
+// A secret can come from the secret store, which is written through the HTTP API, or from a file in
+// Security.SecretsDirectory. The secret "both" is in both places, and "file" only in the directory.
 func TestSecret_StoreTakesPrecedenceOverDirectory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a secured node")

@@ -66,12 +66,14 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 	case n.Server.Security() != nil:
 		return n.tryJoinSecured(ctx, seed, ownURL)
 	case len(nodeCluster.State().Nodes) == 1:
-		// Even if the request succeeds, the join is not done until the seed's Raft log arrives,
-		// because the seed may itself join another cluster first.
+		// Even if the request succeeds, the join is not done until the seed's Raft log arrives.
+		// Before that, the seed may itself join another cluster and drop this node, which must then
+		// ask again.
 		return false, requestJoin(ctx, seed, ownURL)
 	case nodeCluster.IsForming():
-		// Other nodes have joined this one, but none of them votes yet. Until one does, this node
-		// may still join the seed's cluster.
+		// Other nodes have been added to this node's cluster, but none of them votes yet. Until one
+		// does, this node may still remove them and move to the seed's cluster, so the join is not
+		// done.
 		return false, nil
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
@@ -81,9 +83,9 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 	return err == nil || nodeCluster.Leadership().Leader != "", err
 }
 
-// tryJoinSecured is like tryJoin, but joins with a token. A node that is already a member only uses
-// the token if the other nodes reject its certificate because its CA was retired, or if the cluster
-// was recovered without it.
+// tryJoinSecured is like tryJoin, but joins with the join token from the settings. A node that is
+// already part of a secured cluster only uses the token if the other nodes reject its certificate
+// because its CA was retired, or if the cluster was recovered without it.
 func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	nodeCluster, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
@@ -104,7 +106,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 	return false, err
 }
 
-// isPermanent reports whether err means that retrying with the same token cannot succeed.
+// isPermanent reports whether err means that retrying with the same join token cannot succeed.
 func isPermanent(err error) bool {
 	code := errcode.Of(err)
 	return code != nil && slices.Contains([]*errcode.Descriptor{

@@ -63,11 +63,11 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), errcode.TokenMissing.Code)
 }
 
-// When a join is refused, both the joining node and the seed node a log the error code, and neither
-// logs the token. The node named unreachable advertises the URL of a instead of its own, so the
-// cluster cannot connect to it; since it has not joined, it cannot admit other nodes either. Some
-// mistakes keep a node from starting at all: a missing or malformed token, or a data directory that
-// already has its own CA or databases.
+// When a join is refused, both the joining node and node A, which it tries to join, log the error
+// code, and neither logs the token. The node in the variable unreachable advertises the URL of node
+// A instead of its own, so the cluster cannot connect to it; since it has not joined, it cannot
+// admit other nodes either. Some mistakes keep a node from starting at all: a missing or malformed
+// token, or a data directory that already has its own CA or databases.
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -153,6 +153,8 @@ func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 200, "GET", "/admin/join-tokens", ""), `"Uses":6`)
 }
 
+// Node C first returns with a certificate that is not yet valid, and then a node of another cluster
+// takes its address. In both cases, that node and node A log why the certificate was rejected.
 func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
@@ -183,9 +185,11 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	c.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 }
 
-// A rotation of the cluster's CA does not finish, and a second one is refused, until a stopped node
-// is back. Client certificates and join tokens from the first CA still work after rotations.
-// Authorities lists the newest CA first, so all[1] is the CA that was replaced last.
+// A rotation replaces the cluster's CA. While a node is stopped, the rotation does not finish and a
+// second one is refused: the old CA stays in the state Trusted, and only becomes Retired when that
+// node is back. Client certificates and join tokens from the first CA still work after rotations.
+//
+// The method Authorities returns the newest CA first, so all[1] is the CA that was replaced last.
 func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
@@ -209,6 +213,9 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	b.StartJoining(t.TempDir(), token, nil).AwaitVoters(4) // the token refers to the first CA
 }
 
+// With now=true, the old CA is retired without waiting for a stopped node. The cluster then rejects
+// both that node's certificate and a join token from before the rotation. With a new token, the
+// node joins again and still has its documents.
 func TestRotation_ImmediateRotationLocksOutOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -248,6 +255,8 @@ func TestRotation_WarnsBeforeAuthorityExpires(t *testing.T) {
 	agedNode.Log.Await(t, warning)
 }
 
+// A removed node cannot join again with the single-use token that it has already used. With a new
+// token it joins as a new node, and so gets the tag C instead of B.
 func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())

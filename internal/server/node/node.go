@@ -133,8 +133,9 @@ func Start(o Options) (*Node, error) {
 func (n *Node) serveNodes(o Options) error {
 	switch secured := o.Config.Secured(); {
 	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()):
-		// Either the node has no port for other nodes, or a secured node's data was opened without
-		// TLS, for repairs.
+		// Either the node has no port for other nodes, or it was started without TLS, for repairs,
+		// although its cluster has a CA and so is secured. Such a node must not accept
+		// unauthenticated connections from other nodes.
 		return nil
 	case o.Config.SharesTLSPort():
 		address, err := membership.TLSAddress(o.URL)

@@ -24,8 +24,10 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }
 
-// dialAs connects to a service of n with the node protocol. It presents pair, which may be nil, and
-// claims the given instance ID, which identifies a node's data directory.
+// dialAs connects to n with the protocol that nodes use among themselves, and requests the named
+// service, such as "members" (membership changes) or "join". It presents pair, which may be nil,
+// and claims the given instance ID, which identifies a node's data directory. The Raft ID and the
+// tag that it claims are made up.
 func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
 	t.Helper()
 	tlsConfig := n.TLS(pair)

@@ -37,8 +37,8 @@ type tcpWorker struct {
 	decoder *json.Decoder
 }
 
-// dialWorker connects to the Url in info, a response of /info/tcp, and sends text. It uses TLS
-// unless tlsConfig is nil.
+// dialWorker connects to the Url in info, which is the body of a response from ownerPath, and sends
+// text. It uses TLS unless tlsConfig is nil.
 func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *tcpWorker {
 	t.Helper()
 	var tcpInfo struct{ URL, Certificate string }
@@ -170,6 +170,10 @@ func startUnsecured(t *testing.T, withPort bool, settings ...string) (n *node.No
 	return n, send
 }
 
+// An unsecured node serves workers on the TCP port that other nodes also use, and advertises that
+// port with the host name of the request. It does not respond if a worker's opening messages arrive
+// in the body of an HTTP request, which any web page could make a browser send. When the node
+// stops, it notifies connected workers.
 func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	t.Parallel()
 	n, send := startUnsecured(t, true)

@@ -24,8 +24,9 @@ type Change struct {
 	// Replace makes a change without an ID replace the task with the same name, if there is one. A
 	// change to a replication hub always behaves this way.
 	Replace bool
-	// Etag, unless it is 0, is the etag that the task had when the caller read it. If the task has
-	// changed since, Put returns a *state.OngoingConflictError.
+	// Etag, unless it is 0, is the etag that the task had when the caller read it, which is the
+	// Raft log index of the task's last change. If the task has changed since, Put returns a
+	// *state.OngoingConflictError.
 	Etag uint64
 
 	Definition json.RawMessage   // see state.OngoingTask
@@ -43,7 +44,7 @@ type Change struct {
 }
 
 // unknownTaskError reports an attempt to change a task that does not exist. Its kind is Invalid
-// instead of NotFound, because official clients treat a 404 as an empty result.
+// instead of NotFound, because RavenDB's official clients treat a 404 as an empty result.
 type unknownTaskError struct{ error }
 
 func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
@@ -234,6 +235,9 @@ func (s *Service) SetDisabled(
 
 // Delete deletes an ongoing task and its position. Data that the task has sent stays at the
 // destination. The task's dead letters are removed asynchronously.
+//
+// A retry with the same requestID returns the result of the first attempt, although the task can no
+// longer be found.
 func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if previous, ok := s.cluster.State().RequestResult(requestID); ok {

@@ -73,7 +73,8 @@ func (s *Service) completeConnection(
 	if c, err = c.WithSecretsOf(prev, secrets); err != nil {
 		return c, false, cmp.Or(secretsErr, err)
 	}
-	// if secrets are missing, prev differs from c below, and c does not inherit the approval
+	// Restore the secrets of prev for the comparison below. The error can be ignored: if secrets
+	// are missing, prev differs from c, and c does not inherit the approval.
 	prev, _ = prev.Join(secrets)
 	approved = byOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
 	return c, approved, cmp.Or(c.Validate(), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
@@ -96,8 +97,8 @@ func (s *Service) DeleteConnectionString(
 	}
 	// Proposing the command may raise the cluster version of a single-node cluster, which an
 	// invalid request must not do. Below OngoingVersion, a connection string can only exist as
-	// uninterpreted JSON in the database record, which missing.IsKept reports. So any other name is
-	// rejected here.
+	// uninterpreted JSON in the database record, and missing.IsKept reports whether the record has
+	// one with this name. If it has none, there is nothing to delete, so reject the request here.
 	if missing := d.MissingConnectionError(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}

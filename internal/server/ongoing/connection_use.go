@@ -90,8 +90,11 @@ func (s *Service) newNodeResources(d *state.Database, c connection.String, appro
 
 // loopbackAddresses returns the loopback addresses of the cluster's nodes. Tasks may connect to
 // them even if the policy for outgoing connections forbids loopback, so that they can reach the
-// other databases of a cluster that runs on one machine. This gives a task no more access than its
-// author has, because a cluster authenticates either all callers or none.
+// other databases of a cluster that runs on one machine.
+//
+// This gives a task no more access than its author has. In a secured cluster, only https addresses
+// are returned, where the task must authenticate like any other client. In an unsecured cluster,
+// the author has full access anyway.
 func (s *Service) loopbackAddresses() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)

@@ -154,9 +154,12 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	return list
 }
 
-// PutETL creates an ETL task from a client's JSON, or replaces the task with this ID. A task that
-// has paused itself resumes if its definition changes, even if Disabled is set, because clients
-// send back the value of Disabled that they have read. Errors are those of Parse and Put.
+// PutETL creates an ETL task from a client's JSON, or replaces the task with this ID. Errors are
+// those of Parse and Put.
+//
+// A task pauses itself if too many of its items fail. Such a task resumes if its definition or the
+// name of its connection string changes, even if Disabled is set, because clients send back the
+// value of Disabled that they have read.
 func (s *Service) PutETL(ctx context.Context, requestID, database string, id uint64, text []byte) (taskconfig.Result, error) {
 	d, change, err := s.parseETL(ctx, database, text)
 	if err != nil {

@@ -115,8 +115,9 @@ func etlPosition(_ boundTask, position string) string {
 	return ""
 }
 
-// addETLProperties adds the first URL of a Raven destination, which is the URL that the task tries
-// first.
+// addETLProperties sets the property DestinationUrl for an ETL task of the kind Raven, which writes
+// to another Rookery or RavenDB database. The value is the first URL of the connection string,
+// which the task tries first.
 func addETLProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
 	stored, _ := bound.record.ConnectionString(bound.def.ConnectionString)
 	if destination := RedactedConnection(bound.record, stored); bound.def.Kind == state.RavenEtlKind && len(destination.URLs) > 0 {

@@ -27,7 +27,7 @@ type InboundPeer struct {
 	Database        string
 	DatabaseID      string       // the database ID that the peer expects; empty matches any
 	Hub             string       // empty for an external replication, in which the peer only sends
-	Mode            repldef.Mode // the mode that a sink requests
+	Mode            repldef.Mode // the directions in which a sink asks to replicate
 	IgnorePreferred bool         // set if the peer cannot reach the hub's preferred node
 
 	Address string
@@ -70,8 +70,11 @@ func (t sessionTerms) equal(other sessionTerms) bool {
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
 }
 
-// Admit decides whether a peer may replicate with a database. A peer without permission learns
-// nothing, not even whether the database exists.
+// Admit decides whether a peer may replicate with a database, and returns an error if it may not. A
+// peer without permission learns nothing, not even whether the database exists.
+//
+// If the peer may replicate but should connect to another node, the error is nil and the
+// admission's Response.Why is set. The caller must then not call Serve.
 func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, error) {
 	st := s.cluster.State()
 	terms, err := s.authorizePeer(st, peer)
@@ -108,9 +111,9 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 // replicate in the state st.
 //
 // At a hub, a certificate that is registered for the hub gets the rights of its registration. A hub
-// with filtering admits only such certificates. Any other hub also admits the users of the
-// database: a user with write access may replicate in both directions, and a user with read access
-// may only receive.
+// with filtering, which limits each sink to the documents listed in its registration, admits only
+// such certificates. Any other hub also admits the users of the database: a user with write access
+// may replicate in both directions, and a user with read access may only receive.
 func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessionTerms, err error) {
 	terms.record, _ = st.Database(peer.Database)
 	if terms.record != nil && peer.Hub != "" {

@@ -25,7 +25,8 @@ import (
 // linkDetails is stored as JSON in the progress of a task that connects to another cluster, so that
 // every node can report the task's status, and its next owner can reuse the known addresses.
 type linkDetails struct {
-	Of    string        // a hash of the URLs and the database from which Known was learned
+	Of string // a hash of the URLs and the database from which Known was learned
+	// Known holds the addresses of the other cluster that the dialer has learned.
 	Known dial.Topology `json:",omitzero"`
 
 	// The remaining fields are set only while the task is connected to the URL in Known.Last.
@@ -161,8 +162,8 @@ func (l *outgoingLink) prepare(certificate string) error {
 	return nil
 }
 
-// runSession connects once, and returns when the connection ends. duration is how long the session
-// was established. The error is never nil.
+// runSession checks that this node still owns the task, connects once, and returns when the
+// connection ends. duration is how long the session was established. The error is never nil.
 func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, err error) {
 	if err := l.handle.Confirm(ctx); err != nil {
 		return 0, err

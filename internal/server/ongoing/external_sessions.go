@@ -214,8 +214,9 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	return link, isExternalKind(def.Kind)
 }
 
-// allowedFlow returns the flow that one side allows in a direction, or nil if mode does not include
-// the direction. Empty paths mean all documents.
+// allowedFlow returns the replication.Flow for one direction of a session, which limits that
+// direction to the documents that match paths. Empty paths mean all documents. It returns nil if
+// mode does not include the direction, so that nothing is replicated that way.
 func allowedFlow(mode, direction repldef.Mode, paths []string) (*replication.Flow, error) {
 	if !mode.Has(direction) {
 		return nil, nil

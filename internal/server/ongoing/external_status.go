@@ -61,6 +61,9 @@ func activeLink(status job.TaskStatus) (link linkDetails, ok bool) {
 	return link, status.State == job.Active && link.From != "" && link.From == status.Owner.Tag
 }
 
+// addLinkDetails is the Details hook of external replications and sinks. It notes where a connected
+// task is connected, reports a task that runs without a connection as Idle, and adds the time of
+// the next attempt for a task that is retrying.
 func addLinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
 	var notes []string
 	switch link, ok := activeLink(status); {
@@ -80,6 +83,8 @@ func addLinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
 	bound.addPeerDetails(bound.peers(), notes, details)
 }
 
+// addHubDetails is the Details hook of hubs. It notes how many sinks are connected to this node,
+// and reports a running hub as Idle if there are none. Sinks on other nodes do not count.
 func addHubDetails(bound boundTask, _ job.TaskStatus, details *Details) {
 	peers, connectedCount := bound.peers(), 0
 	for _, p := range peers {

@@ -79,8 +79,8 @@ func (s *Service) StoredJSON(d *state.Database, change Change) json.RawMessage {
 }
 
 // RedactedConnection returns a connection string of d as clients read it, with masks in place of
-// secrets. A server-wide connection string leads each database to the remote database of the same
-// name, so its Database is set to the name of d, unless d is nil.
+// secrets. With a server-wide connection string, each database connects to the remote database that
+// has the same name, so the result's Database is set to the name of d, unless d is nil.
 func RedactedConnection(d *state.Database, stored state.ConnectionString) connection.String {
 	c, _ := connection.Parse(stored.Definition) // an invalid connection string is reported when it is used
 	if c.Name = stored.Name; stored.ServerWide && d != nil {

@@ -44,7 +44,7 @@ type kindHooks struct {
 	Run func(ctx context.Context, bound boundTask, handle *job.Task) error
 	// Lag returns the work that remains for a task at position, according to this node's replica.
 	Lag func(bound boundTask, position string) (job.Lag, error)
-	// Position formats a position for operators. If it is nil, no position is shown.
+	// Position formats a position for display. If it is nil, no position is shown.
 	Position func(bound boundTask, position string) string
 	// Seek returns the position that corresponds to from, a starting point such as job.Beginning,
 	// or a *job.StartingPointError. If Seek is nil, the task can only restart from the beginning,

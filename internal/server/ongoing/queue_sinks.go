@@ -25,9 +25,10 @@ func queueSinkHooks() kindHooks {
 	}
 }
 
-// checkQueueSink validates a queue sink and its scripts. It rewrites the definition, so that
-// BrokerType has exactly that spelling and the value from the connection string. It checks the
-// queue names only if this node can use the connection string.
+// checkQueueSink validates a queue sink and its scripts. It rewrites the definition, so that the
+// property BrokerType has the value from the connection string, and has that exact name even if the
+// client wrote it in another case. It checks the queue names only if this node can use the
+// connection string.
 func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error {
 	properties, mentor := parseProperties(change.Definition), ""
 	if err := properties.take("MentorName", &mentor); err != nil { // the Node.js client uses this property name
@@ -45,7 +46,8 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
 		return fault.Errorf(fault.Invalid, "BrokerType: the connection string is for %s", string(broker))
 	}
-	// remove the property, whatever its case; this cannot fail, because Parse has read it
+	// Remove the property, whatever the case of its name. This cannot fail, because queuesink.Parse
+	// has already decoded it.
 	_ = properties.take("BrokerType", &def.BrokerType)
 	properties.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(properties)
@@ -109,8 +111,9 @@ func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error 
 	})
 }
 
-// queueSinkLag returns the backlog that the task's owner last saw at the broker. The position of a
-// queue sink holds that status; its offsets are stored in the database.
+// queueSinkLag returns the backlog that the task's owner last saw at the broker. A queue sink
+// stores its offsets in the database, not in its position. The position instead holds the status
+// that the owner last reported, which includes the backlog.
 func queueSinkLag(_ boundTask, position string) (job.Lag, error) {
 	sinkStatus := queuesink.ParseStatus(position)
 	if sinkStatus.Reason != "" { // the lag is unknown

@@ -18,8 +18,8 @@ type Replica struct {
 	external externalSessions
 }
 
-// NewReplica returns the service's state for a replica that was just opened. The caller closes it
-// before the replica's links.
+// NewReplica returns the service's state for a replica that was just opened. The caller must close
+// the result before it closes r.Links, on which the sessions with other clusters run.
 func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	return &Replica{Replica: r, service: s, etl: s.newETLRunner(r)}
 }

@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// run runs one pass of the task with the Run hook of its kind, and redacts the secrets of the
-// task's connection string, if it has one, from the error. For a kind without a Run hook, such as a
-// hub, it only waits until ctx ends.
+// run runs one pass of the task, which lasts until the task fails or ctx ends (see job.LongPass).
+// It calls the Run hook of the task's kind, and redacts the secrets of the task's connection
+// string, if it has one, from the error. For a kind without a Run hook, such as a hub, it only
+// waits until ctx ends.
 func (bound boundTask) run(ctx context.Context, handle *job.Task) error {
 	run := hooksForKind(bound.def.Kind).Run
 	if run == nil {

@@ -41,8 +41,8 @@ func findServerWideReplication(st *state.State, ref taskconfig.Ref) (state.Serve
 }
 
 // PutServerWide creates a server-wide replication, or replaces an existing one, which it finds by
-// TaskId or else by name. text is JSON as official clients send it, and may include the credentials
-// of a connection string. The caller must be an operator.
+// TaskId or else by name. text is JSON as RavenDB's official clients send it, and may include the
+// credentials of a connection string. The caller must be an operator.
 func (s *Service) PutServerWide(ctx context.Context, requestID string, text []byte) (taskconfig.Result, error) {
 	change, err := Parse(state.ReplicationKind, text)
 	if err != nil {

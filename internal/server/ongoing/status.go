@@ -26,7 +26,7 @@ type Details struct {
 	NextTry time.Time
 	// Guarantee describes the effect of work that the task repeats after a failure.
 	Guarantee load.Guarantee
-	// Note is a remark for operators, such as the address to which the task is connected.
+	// Note is a remark for display, such as the address to which the task is connected.
 	Note string
 	// DeadLetters is the number of documents or messages that the task has given up on.
 	DeadLetters *int64
@@ -39,7 +39,7 @@ type Details struct {
 type Status struct {
 	state.OngoingTask
 	Status           job.TaskStatus
-	Position         string // formatted for operators
+	Position         string // formatted for display
 	Driver, Location string // from the connection string; empty if the task has none
 	Details          Details
 }

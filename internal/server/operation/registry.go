@@ -85,6 +85,8 @@ func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 	return id, err
 }
 
+// start is the part of Start that holds r.mu. Start notifies the subscribers after the lock is
+// released.
 func (r *Registry) start(spec Spec, work Work) (ID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,6 +108,7 @@ func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
 	return err
 }
 
+// startAs is the part of StartAs that holds r.mu.
 func (r *Registry) startAs(id ID, spec Spec, work Work) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -164,12 +167,14 @@ func (r *Registry) checkCanStartLocked() error {
 	return nil
 }
 
+// startLocked registers an operation with beginLocked, and runs its work in a new goroutine.
 func (r *Registry) startLocked(id ID, spec Spec, work Work) {
 	ctx, op := r.beginLocked(context.Background(), id, spec)
 	r.running.Go(func() { _, _ = r.run(ctx, op, work) })
 }
 
-// beginLocked registers a running operation, and returns its cancelable context.
+// beginLocked registers an operation as running, and returns its cancelable context. The caller
+// then runs the work.
 func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation) {
 	ctx, cancel := context.WithCancel(ctx)
 	op := &activeOperation{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}

@@ -15,6 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
+// compactSpec has no Database, so it describes an operation of the server. mustStart and wantState
+// work with such operations, which are looked up under the empty database name.
 var compactSpec = operation.Spec{Kind: "Compact", Description: "Shop"}
 
 func newRegistry(t *testing.T) *operation.Registry {
@@ -174,6 +176,8 @@ func TestStatus_IsScopedToDatabase(t *testing.T) {
 	}
 }
 
+// A finished operation is retained for finishedRetention, which is one hour. A running operation
+// never expires.
 func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(t)

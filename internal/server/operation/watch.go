@@ -17,7 +17,8 @@ func (r *Registry) Join(database string, s *changes.Subscription) (leave func())
 	return func() { r.leave(database, s) }
 }
 
-// leave unsubscribes s, and removes the database's hub if s was its last subscriber.
+// leave unsubscribes s. If s was the last subscriber of the database, leave also removes the
+// changes.Hub that distributes the database's notifications.
 func (r *Registry) leave(database string, s *changes.Subscription) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -16,8 +16,9 @@ type FailureCounters struct {
 	byID map[uint64]*deadletter.Counter
 }
 
-// Counter returns the counter of the subscription with this ID, or of the queue sink with this key.
-// d is the database's current record, from which Counter learns which tasks were deleted.
+// Counter returns the counter of a task. id is the ID of a subscription, or the
+// state.OngoingTask.Key of a queue sink. d is the database's current record, from which Counter
+// learns which tasks were deleted.
 func (f *FailureCounters) Counter(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -115,6 +115,9 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 	}
 }
 
+// Sample IDs have the form "orders/7-A". Clients generate new IDs above the Max of the document
+// "Raven/Hilo/orders", so that Max must be at least the highest number that is in use, and likewise
+// for the other prefixes.
 func TestDocuments_HiLoCoversEveryID(t *testing.T) {
 	docs := allDocuments(t)
 	highest := map[string]float64{}

@@ -23,9 +23,12 @@ const (
 )
 
 // acmeManager manages the public certificates, which a public CA such as Let's Encrypt issues
-// through the ACME protocol (RFC 8555). Accounts, orders and certificates are encrypted records in
-// the cluster state, so every node can serve the certificates, and any node with the same settings
-// can resume an order.
+// through the ACME protocol (RFC 8555). An order is a request for such a certificate, and takes
+// several steps. The saved ACME state is the record that acme.LoadState reads, with the certificate
+// for one set of host names.
+//
+// Accounts, orders and certificates are encrypted records in the cluster state, so every node can
+// serve the certificates, and any node with the same settings can resume an order.
 type acmeManager struct {
 	records table[sealedValue]
 	leases  table[orderLease] // by acme.Client.StateName

@@ -28,7 +28,9 @@ import (
 )
 
 // testCluster is three nodes that share a cluster key and a clock. Their services are not created
-// by Open: only the part that manages server certificates (openServing) is initialized.
+// by Open: only the part that manages server certificates (openServing) is initialized. In place of
+// a node certificate, each service has the cluster's CA in nodeCert, so tests can issue
+// certificates with it.
 type testCluster struct {
 	t        *testing.T
 	nodes    []*Service
@@ -138,7 +140,8 @@ func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	c := newTestCluster(t, acmeServer.Arguments("db.test")...)
 	stuckSettings := acmeServer.Settings("db.test")
-	// This hook succeeds without creating the TXT record, so node A's order gets stuck.
+	// The hook is the program that creates the DNS TXT record for an order's challenge. The program
+	// "true" succeeds without creating the record, so node A's order gets stuck.
 	stuckSettings.Hook.Path = "true"
 	a := c.nodes[0]
 	var err error

@@ -43,7 +43,9 @@ func (s *Service) signingRecord(st *state.State) (name string, r row[authority],
 // other with certificates.
 func HasAuthority(st *state.State) bool { return st.Security(authorityKind) != nil }
 
-// canSign reports whether the cluster has a CA that issues certificates.
+// canSign reports whether the cluster has a CA that issues certificates. Callers also use it to
+// test whether this node is part of a secured cluster: it is false on a node that is joining or was
+// removed.
 func (s *Service) canSign() bool {
 	_, _, ok := s.signingRecord(s.state())
 	return ok

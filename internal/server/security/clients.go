@@ -73,7 +73,7 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 // issuerHints caches the result of Issuers for one version of the registered certificates.
 type issuerHints struct {
 	source *state.SecurityTable
-	// adminCert is the server certificate that is also accepted as a client certificate, or nil.
+	// serverCert is the server certificate that is also accepted as a client certificate, or nil.
 	adminCert *x509.Certificate
 	pool      *x509.CertPool
 }

@@ -88,7 +88,9 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	if configured.retryAt = (time.Time{}); old != nil && old.Leaf.Equal(pair.Leaf) {
 		return nil
 	}
-	if worldReadable { // only a warning, because test drivers and container platforms provide such files
+	// This is only a warning, because container platforms and the test drivers of RavenDB's clients
+	// provide such files.
+	if worldReadable {
 		s.opts.Logger.Warn("server certificate file is readable by other users",
 			"err", errcode.FilePermissions.Errorf("other users can read %s", source))
 	}
@@ -135,6 +137,8 @@ func (s *Service) parseWithPassword(ctx context.Context, data []byte, source str
 	return parseServerPair(data, password, source)
 }
 
+// password returns the password of the server certificate: the last output of Password.Exec if that
+// program has run, and otherwise the password from the settings.
 func (s *Service) password() string {
 	if cached := s.serving.configured.password.Load(); cached != nil {
 		return *cached

@@ -3,15 +3,18 @@
 //
 // Start at Open (service.go) and Service.Identify (clients.go). Data that all nodes share is stored
 // in tables in the cluster state (table.go), with secrets sealed, that is, encrypted under the
-// cluster key (sealing.go). Data that belongs to one node is stored in its "certificates"
-// directory.
+// cluster key (sealing.go). The etag of a record in such a table is its version, on which a change
+// can be made conditional. Data that belongs to one node is stored in its "certificates" directory.
 //
 // For server certificates from other CAs, start at Service.ServerCertificate (serving.go); see ADR 0069.
 // For API keys, start at Service.Login (keys_login.go); see ADR 0068.
 //
-// Nodes connect to each other through Peers (peers.go), and verify each other's certificates in
-// trust.go. A new node joins with Service.Join (join_client.go), and a member handles the request
-// in Service.ServeJoins (join_server.go). See ADR 0067.
+// Each node has a node certificate from the cluster's own CA, which names the cluster and the
+// node's instance, that is, its node ID. A rotation (rotation.go) replaces that CA. Nodes connect
+// to each other through Peers (peers.go), and verify each other's certificates in trust.go. A new
+// node joins with Service.Join (join_client.go), and a member handles the request in
+// Service.ServeJoins (join_server.go). In this package, a member is any node of the cluster,
+// whether or not it votes. See ADR 0067.
 //
 // Three hashes refer to a certificate. Its thumbprint is the SHA-1 hash that users and clients see,
 // its fingerprint is the SHA-256 hash by which tables identify it, and its key hash identifies its

@@ -60,8 +60,8 @@ func (s *Service) isAddedToCluster() bool {
 }
 
 // ensureJoinKey creates a key and a self-signed certificate for a node that is about to join,
-// unless the node already has a certificate. The key is durable before the first attempt, so that
-// the cluster recognizes a retry.
+// unless the node already has a certificate. The key is durable before the first attempt, because
+// the cluster recognizes a retry by the key, and then does not count another use of the token.
 func (s *Service) ensureJoinKey() error {
 	if s.nodeCert.Load() != nil {
 		return nil
@@ -141,8 +141,9 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 	return nil
 }
 
-// installCredentials stores the credentials from an admission. It stores the node certificate last,
-// so that a node that has the certificate also has everything else.
+// installCredentials stores the credentials that a member has sent to this joining node: the
+// cluster key, the CAs and the node certificate. It stores the node certificate last, so that a
+// node that has the certificate also has everything else.
 func (s *Service) installCredentials(ctx context.Context, admitted join.Admitted) error {
 	defer clear(admitted.ClusterKey)
 	chain, chainErr := parseCertificates(admitted.Chain)

@@ -56,8 +56,9 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if !s.canSign() {
-		// A member that dials back to a joining node (see checkReachable) also ends up here. It
-		// only needs the TLS handshake, and ignores the refusal.
+		// This node is not in a secured cluster, so it cannot admit others. If it is itself
+		// joining, the peer may be the member that dials back to it (see checkReachable). That
+		// member only needs the TLS handshake, and ignores the refusal.
 		join.Refuse(conn, errNoAuthority())
 		return
 	}
@@ -142,7 +143,8 @@ func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, candi
 }
 
 // checkReachable dials back to the address that the new node advertises, and checks that the server
-// at that address has the same key. It runs before the join consumes a use of the token.
+// at that address presents the key with the hash keyHash, as the new node did on joinConn. It runs
+// before the join consumes a use of the token.
 func (s *Service) checkReachable(ctx context.Context, joinConn net.Conn, address, keyHash string) error {
 	if IsLoopback(addressHost(address)) && !IsLoopback(addressHost(joinConn.RemoteAddr().String())) {
 		return errcode.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)

@@ -49,7 +49,8 @@ type keyRecord struct {
 	APIKey
 	Public ed25519.PublicKey
 	// Sealed is encrypted. It holds the secret that signs the key's tokens (tokenSecretBytes),
-	// followed by the server's proof (login.Key.Proof).
+	// followed by the proof (login.Key.Proof), a secret with which the server shows a client during
+	// a login that it knows the API key.
 	Sealed []byte
 }
 

@@ -34,8 +34,9 @@ var errKeyRefused = errcode.KeyRefused.Errorf("the API key is not valid")
 // LoginKey returns the public key to which clients encrypt their logins at this node.
 func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.opts.Now()) }
 
-// Login handles a login request from the peer address source. The origin is the URL that the client
-// connected to. The error may be login.ErrStale.
+// Login handles a login request from the peer address source, and returns a response that contains
+// a bearer token. The origin is the URL that the client connected to. The error is login.ErrStale
+// if the request was encrypted to a key that is no longer this node's LoginKey.
 func (s *Service) Login(ctx context.Context, source, origin string, message []byte) (response []byte, caller access.Caller, err error) {
 	request, err := s.keys.server.Open(s.opts.Now(), message, origin)
 	if errors.Is(err, login.ErrMalformed) {

@@ -51,8 +51,8 @@ func (s *Service) lastUse(id string) time.Time {
 	return last
 }
 
-// RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from Run, which
-// must not wait for a quorum.
+// RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from the loop in
+// Run, which rechecks permissions and so must not be delayed by waiting for a quorum.
 func (s *Service) RunKeyUse(ctx context.Context) {
 	ticker := time.NewTicker(keyUseInterval)
 	defer ticker.Stop()

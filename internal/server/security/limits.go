@@ -33,8 +33,8 @@ const (
 	joinsMax = 256
 	// dialBackTimeout is how long a joining node may take to respond at its advertised address.
 	dialBackTimeout = 3 * time.Second
-	// chainMax limits the cross-signed certificates in authority.Chain. A client that trusts only
-	// an old CA can still verify the nodes after this many rotations.
+	// crossSignedMax limits the cross-signed certificates in authority.Chain. A client that trusts
+	// only an old CA can still verify the nodes after this many rotations.
 	chainMax = 4
 	// Nodes start to warn authorityWarnBefore ahead of the CA's expiration, and repeat the warning
 	// every authorityWarnInterval.
@@ -43,14 +43,14 @@ const (
 	// retiredMax is the number of retired CAs that are kept. All of them are sent to a joining
 	// node.
 	retiredMax = 32
-	// renewAllTimeout is how long a rotation waits for unresponsive nodes to renew their
-	// certificates.
+	// renewAllTimeout is the longest that a request to rotate the CA waits for the nodes to renew
+	// their certificates. It does not wait for nodes that are known to be down.
 	renewAllTimeout = 5 * time.Second
 	// hubAccessesMax limits the sink certificates of one database, so that its administrator cannot
 	// use up state.SecurityRecordsMax, which all databases share.
 	hubAccessesMax = 5000
-	// hubAccessBytesMax limits the size of one hub access, including its paths, because every
-	// snapshot of the cluster state contains all of them.
+	// hubAccessBytesMax limits the size of one HubAccess record, including its certificate and
+	// paths, because every snapshot of the cluster state contains all of these records.
 	hubAccessBytesMax = 16 << 10
 	// issuerHintBytesMax limits the total size of the issuer names in a handshake. If they are
 	// larger, none are sent. TLS allows 64 KiB, but some clients accept less.

@@ -180,8 +180,9 @@ func (s *Service) installNodeCert(pair *cert.Pair) error {
 	return nil
 }
 
-// recordAdmission publishes this member's current certificate in the cluster state, unless it is
-// already recorded.
+// recordAdmission publishes this node's current certificate in the cluster state, unless it is
+// already recorded. It does nothing if the local state does not list this node, or lacks the CA
+// that issued the certificate.
 func (s *Service) recordAdmission(ctx context.Context) error {
 	st, leaf := s.state(), s.nodeCert.Load().Leaf
 	self, _ := cert.NodeIdentity(leaf)

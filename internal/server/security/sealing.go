@@ -52,7 +52,7 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	return aead.Seal(nil, nil, plain, []byte(label)), nil
 }
 
-// SealTaskSecrets encrypts the secrets of a task or a connection string. The string owner
+// SealTaskSecrets encrypts the secrets of a task or a connection string. The string scope
 // identifies the database that they belong to, or the server; UnsealTaskSecrets can only decrypt
 // them if it is given the same string. The label says "backup task" for all kinds of tasks, and
 // cannot change, because stored secrets depend on it.

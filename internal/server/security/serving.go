@@ -122,7 +122,7 @@ func (s *Service) currentCerts() *servingCerts {
 func matchesHello(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	name := hello.ServerName
 	// A certificate without alternative names is matched by its common name. The test drivers of
-	// the official clients use such certificates.
+	// RavenDB's official clients use such certificates.
 	if len(c.DNSNames)+len(c.IPAddresses) == 0 {
 		return name == "" || (&x509.Certificate{DNSNames: []string{c.Subject.CommonName}}).VerifyHostname(name) == nil
 	}

@@ -67,9 +67,9 @@ func (s *Service) updateServingCerts(context.Context) error {
 func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
 
 // canSkipAdmin reports whether a new cluster can skip creating the client certificate of its first
-// administrator. The test drivers of the official clients start many in-memory servers concurrently
-// in one directory, and authenticate with the server certificate. Generating the administrator's
-// RSA key and writing its files would only slow them down.
+// administrator. The test drivers of RavenDB's official clients start many in-memory servers
+// concurrently in one directory, and authenticate with the server certificate. Generating the
+// administrator's RSA key and writing its files would only slow them down.
 func (s *Service) canSkipAdmin() bool {
 	pair := s.serving.configured.pair.Load()
 	return s.opts.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)

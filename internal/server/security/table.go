@@ -24,7 +24,9 @@ type decodedTable[T any] struct {
 // row is a decoded record. Any data that its value refers to is shared, and must not be modified.
 type row[T any] struct {
 	value T
-	etag  uint64
+	// etag is the version of the record, for state.SecurityChange.IfEtag. It is 0 in the zero row,
+	// which stands for a record that does not exist.
+	etag uint64
 }
 
 // rows returns the records in s by name. A record that cannot be decoded is omitted, and therefore

@@ -6,8 +6,8 @@ import (
 )
 
 // OwnCertificate returns the client certificate for a task that an operator has allowed to connect
-// as this node. That is the configured server certificate if it is also valid for client
-// authentication, and otherwise the node certificate.
+// as this node. That is the configured server certificate, or the uploaded one that has replaced
+// it, if it is also valid for client authentication. Otherwise it is the node certificate.
 func (s *Service) OwnCertificate() *tls.Certificate {
 	if certs := s.currentCerts(); certs.acceptedAsClient != nil {
 		return certs.list[0].tls

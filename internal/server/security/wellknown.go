@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// chainLengthMax limits how many certificates of a client's chain are examined.
+	// clientChainMax limits how many certificates of a client's chain are examined.
 	chainLengthMax = 5
 	// The result of a signature verification is cached for verifyCacheTTL, so that it is not
 	// repeated for every request.

@@ -53,7 +53,7 @@ type Service struct {
 	now        func() time.Time
 	log        *slog.Logger
 
-	batchBudget *subscription.Budget // shared by the hubs of all databases
+	batchBudget *subscription.Budget // memory for batches, shared by the subscriptions of all databases
 }
 
 // New returns a Service. It starts no goroutines.

@@ -37,6 +37,9 @@ func TestServerWide_SelectsByNameOnlyWithoutID(t *testing.T) {
 	}
 }
 
+// The mentor is the task's preferred node, and only node A has a replica. Every case asks for
+// pinning. Without a mentor, the pinning is dropped, so the assignment is unchanged and Reassign
+// returns nil.
 func TestReassign_RejectsMentorWithoutReplica(t *testing.T) {
 	d := &state.Database{Name: "db", Topology: state.Topology{Members: []string{"A"}}}
 	check := func(mentor string, want *state.Assignment, wantErr bool) {

@@ -40,7 +40,8 @@ func (s *Service) isInDataDirBelowRoot(folder string) bool {
 	return contains(s.config.DataDir, folder) && contains(s.config.Backup.LocalRoot, s.config.DataDir)
 }
 
-// CheckTargets returns an error for targets that this node's settings do not allow.
+// CheckTargets returns an error if this node's settings do not allow one of the targets, which are
+// the local folders and object stores to which a task writes.
 func (s *Service) CheckTargets(targets objstore.Settings) error {
 	for _, target := range targets.Enabled() {
 		if err := s.targets.Check(target); err != nil {

@@ -12,16 +12,16 @@ import (
 
 // The first byte of stored secrets is one of these constants, and identifies the key that has
 // sealed them. The secrets of backup tasks, ongoing tasks and connection strings are all sealed in
-// the same way. That is why this file passes the label "backup task" to the cipher for all of
-// them. See ADR 0088.
+// the same way. The label that this file passes to the cipher says "backup task" for all of them,
+// and cannot change, because stored secrets only decrypt with it. See ADR 0088.
 const (
 	sealedWithClusterKey  = 'c' // in a secured cluster
 	sealedWithDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
 	storedAsPlaintext     = 'p' // otherwise, because there is no key that all nodes share
 )
 
-// secretsOwner returns the label that binds sealed secrets to one database, so that they cannot be
-// opened as the secrets of another. d is nil for a server-wide task.
+// secretsScope returns the string that binds secrets sealed with the cluster key to one database,
+// so that they cannot be opened as the secrets of another. d is nil for a server-wide task.
 func secretsOwner(d *state.Database) string {
 	if d == nil {
 		return "all databases"
@@ -54,8 +54,10 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	return keys.AppendValue([]byte{sealedWithDatabaseKey}, plain, &nonce, []byte("backup task")), nil
 }
 
-// SealSecrets encrypts the secrets of a task or connection string of d. d is nil for a server-wide
-// task. old and stored are the previous secrets in plain and in sealed form.
+// SealSecrets returns the secrets of a task or connection string of d in the form in which the
+// cluster state stores them. That form is encrypted, unless there is no key that all nodes share
+// (see storedAsPlaintext). d is nil for a server-wide task. old and stored are the previous secrets
+// in plain and in sealed form.
 //
 // If the secrets have not changed, SealSecrets returns stored, so that a task whose definition has
 // not changed is not restarted. The exception is a secured cluster in which stored is not sealed

@@ -14,7 +14,8 @@ import (
 
 // Node is the part of the server that the service depends on.
 type Node interface {
-	// DatabaseKey returns the key of an encrypted database. The caller must not destroy it.
+	// DatabaseKey returns the key of an encrypted database. The caller may Open and Close the key,
+	// but must not Destroy it.
 	DatabaseKey(d *state.Database) (*secret.Sealed, error)
 }
 
@@ -25,7 +26,7 @@ type Options struct {
 	Config   config.Config
 	Cluster  *cluster.Cluster
 	Security *security.Service // nil on a node without TLS
-	Targets  objstore.Options  // the targets that this node allows
+	Targets  objstore.Options  // the folders and object stores that tasks may use on this node
 	Random   io.Reader         // source of keys and nonces
 }
 

@@ -34,9 +34,9 @@ func connectBySocket(t *testing.T) (*fakeNode, *testClient) {
 	return node, c
 }
 
-// Neither of two clients reads anything. The host of one still acknowledges packets, and the host
-// of the other does not. The server must close only the second connection: the first one still
-// works two checks later.
+// Neither of two clients reads anything. The host of one still acknowledges TCP packets, and the
+// host of the other does not. The server, which checks for a dead host every heartbeatInterval,
+// must close only the second connection: the first one still works two such intervals later.
 func TestSession_DistinguishesDeadHostFromBusyOne(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the kernel")

@@ -1,6 +1,6 @@
-// Package tcpapi implements the TCP protocol that the subscription workers of the official clients
-// use. It decodes messages, authorizes the worker, calls the subscription.Hub, and encodes the
-// results. See ADR 0080.
+// Package tcpapi implements the TCP protocol with which the subscription workers of RavenDB's
+// official clients receive documents. It decodes messages, authorizes the worker, calls the
+// subscription.Hub, and encodes the results. See ADR 0080.
 //
 // Start at Server.Serve (server.go) and session.run (session.go). Both sides send JSON objects
 // without any framing. The client sends a header, and the server replies (handshake.go). The client

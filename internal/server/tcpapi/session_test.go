@@ -21,8 +21,12 @@ import (
 
 const testWriteTimeout = time.Minute
 
-// fakeNode implements both node and its single worker. The test controls the worker's batches and
-// its end. It grants access to every database except "Secret".
+// fakeNode implements both the interface node and the interface worker, so it is also the single
+// worker that connect returns. The test sends the worker's batches on the channel batches, and ends
+// the worker with the method end. The fake grants access to every database except "Secret".
+//
+// The fields closed and released record that the session has called Close and Release. The fields
+// options and revoke hold what the session last passed to connect and authorize.
 type fakeNode struct {
 	t      *testing.T
 	server *Server
@@ -221,6 +225,8 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 	}
 }
 
+// wantRejected takes the name of a case, the text that the client sends, and a part of the reply
+// that precedes the end of the connection. An empty part means that no reply is expected.
 func TestSession_NegotiatesVersionAndRejectsBadHeaders(t *testing.T) {
 	wantRejected := func(name, sent, want string) {
 		runCase(t, name, func(fake *fakeNode) {
@@ -361,6 +367,9 @@ func TestSession_WaitsBrieflyForPreviousWorker(t *testing.T) {
 	})
 }
 
+// An idle connection gets one heartbeat per second, and outlives handshakeTimeout. If the client
+// then sends an acknowledgment without having received a batch, the server confirms it, but does
+// not pass it to the worker.
 func TestSession_StaysOpenWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := newFakeNode(t)

@@ -60,6 +60,10 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	})
 }
 
+// The name "ann" has enough failures to delay every attempt. fillSlots starts n attempts that wait,
+// and checks that a further one from rejectedSource is refused. Its first call reaches the limit
+// per source, and its second the total limit. An attempt that needs no delay still passes, and
+// canceled attempts free their slots.
 func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle

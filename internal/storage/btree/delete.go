@@ -50,8 +50,8 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	return t.afterRemove(n, level)
 }
 
-// removeFirstChild removes the first child of n. The first key of a branch must stay empty, so it
-// points entry 0 at the second child and removes entry 1.
+// removeFirstChild removes the first child of n. The first key of a branch must stay empty, so
+// entry 0 is redirected to the second child, and entry 1 is removed instead.
 func (t *Tree) removeFirstChild(n node, level int) error {
 	second, ok := n.child(1)
 	if !ok || !n.remove(1) || !n.setChild(0, second) {

@@ -113,8 +113,8 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	return true, true
 }
 
-// truncate removes the entries at index from and above. from must be at least 1, and the page must
-// have no gaps. It returns false if one of these entries is malformed.
+// truncate removes all entries but the first keptCount, which must be at least 1. The page must
+// have no gaps. truncate returns false if one of the removed entries is malformed.
 func (n node) truncate(from int) bool {
 	for i := from; i < n.slotCount(); i++ {
 		if !n.releaseEntry(i) {

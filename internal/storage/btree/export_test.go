@@ -2,9 +2,10 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// The page search algorithms that BenchmarkLookups compares. ByWholeKeys is a plain binary search,
-// ByProbes compares the heads of several keys per round, and ByBranchless is a binary search over
-// heads without branches.
+// The page search algorithms that BenchmarkLookups compares. ByWholeKeys is a plain binary search.
+// The other two compare heads, which are eight bytes of each key; see node.search. ByProbes
+// compares several heads per round, and ByBranchless is a binary search over heads without branch
+// instructions.
 var (
 	ByWholeKeys  = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.slotCount(), key) }
 	ByProbes     = node.search

@@ -87,8 +87,8 @@ func (n fixedNode) setChild(i int, no page.No) {
 }
 
 // search returns the index of the first entry whose key is at least key, and whether that entry's
-// key equals key. It considers only the entries at index from and above. It has a fast path for
-// keys greater than all others.
+// key equals key. It considers only the entries whose index is at least minIndex. It has a fast
+// path for keys greater than all others.
 func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 	lo, hi := from, n.count()
 	if hi > lo && n.key(hi-1) < key {
@@ -132,7 +132,7 @@ func (n fixedNode) remove(i int) {
 	n.setCount(count - 1)
 }
 
-// moveTail moves the entries of n at index from and above to the front of dst, which must have
+// moveTail moves all entries of n but the first keptCount to the front of dst, which must have
 // space for them.
 func (n fixedNode) moveTail(from int, dst fixedNode) {
 	count, moved, dstCount := n.count(), n.count()-from, dst.count()

@@ -267,7 +267,9 @@ func TestFixedPut_RejectsWrongValueSize(t *testing.T) {
 
 // TestFixedTree_PropagatesPageErrors repeats a workload, and makes one of its page operations fail
 // each time. It tries each of the first operations, and later ones at growing intervals. A first
-// run, with a countdown that never expires, counts the operations.
+// run, with a countdown that never expires, counts the operations. The workload multiplies by two
+// different primes, so that it inserts and deletes the same 1500 keys in different, scattered
+// orders.
 func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 64})

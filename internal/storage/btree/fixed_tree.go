@@ -173,8 +173,8 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	return rightNo, right.key(0), nil
 }
 
-// growRoot creates a new root with two children: the old root, and page right, which was split off
-// from it. sep is the first key of page right.
+// growRoot creates a new root with two children: the old root, and page rightNo, which was split
+// off from it. sep is the first key of page rightNo.
 func (t *FixedTree) growRoot(sep uint64, right page.No) error {
 	no, n, err := t.newPage(page.FixedBranch)
 	if err != nil {

@@ -93,6 +93,9 @@ func TestEntry_MatchesDocumentedFormat(t *testing.T) {
 	}
 }
 
+// A page has 8128 bytes after its 64-byte header, and an entry here takes 12: 8 for the key and 4
+// for the value. The keys follow the header, and the values start where the keys of a full page
+// would end.
 func TestFixedPage_MatchesDocumentedFormat(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 4})

@@ -17,9 +17,8 @@ const (
 	// Two entries with the longest key and the longest inline value fit into one page (2 x 4062 of
 	// 8128 bytes), which splits rely on.
 	inlineBytesMax = page.PayloadBytes / 4
-	// depthMax limits the levels of a tree, and thereby the loops over a corrupt one. A tree of 24
-	// levels has at least 2^24 leaves, even if every branch page has the minimum number of
-	// children.
+	// depthMax limits the levels of a tree, and thereby the loops over a corrupt one. Even with
+	// only two children in each branch page, a tree of 24 levels has 2^23 leaves.
 	depthMax = 24
 	// mergeBelowBytes is the fill level below which a delete tries to merge a page with a sibling.
 	mergeBelowBytes = page.PayloadBytes / 3

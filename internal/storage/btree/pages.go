@@ -13,10 +13,10 @@ type Reader interface {
 // Pages provides the pages of a write transaction. Trees return its errors unchanged.
 type Pages interface {
 	Reader
-	// Alloc allocates the given number of adjacent, writable pages. They are zeroed, except for the
-	// two header fields that the implementation maintains: the transaction ID (page.Tx) and the ID
-	// of the structure that the page belongs to (page.Owner). The tree sets the other header
-	// fields.
+	// Alloc allocates the given number of adjacent, writable pages. They are zeroed, except for two
+	// header fields that the implementation may set and the tree never touches: the transaction ID
+	// (page.Tx) and the ID of the structure that the page belongs to (page.Owner). The tree sets
+	// the other header fields.
 	Alloc(pages int) (page.No, []byte, error)
 	// Copy returns a writable version of page no, or of the whole overflow run that starts there.
 	// The first call in a transaction makes the copy, and later calls return the same bytes. The

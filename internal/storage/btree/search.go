@@ -9,8 +9,8 @@ import (
 )
 
 // search returns the index of the first entry whose key is at least key, and whether that entry's
-// key equals key. It considers only the entries at index from and above. In a leaf, the index is
-// the entry's first slot. ok is false if an entry is malformed.
+// key equals key. It considers only the entries whose index is at least minIndex. In a leaf, the
+// index is the entry's first slot. ok is false if an entry is malformed.
 //
 // Keys are first compared by their heads, which are eight bytes of the key read as a big-endian
 // integer. Most of the time is spent on cache misses for slots and for entries, which are not
@@ -46,9 +46,9 @@ const smallSearchMax = 8
 // slotsPerCacheLine is the number of slots in one cache line.
 const slotsPerCacheLine = 64 / slotBytes
 
-// narrowByHeads returns a subrange of [lo, hi) that contains all entries whose heads, taken skip
-// bytes into the keys, equal wantHead. Earlier entries have smaller heads, and later entries have
-// greater ones.
+// narrowByHeads returns a subrange of [lo, hi) that contains all entries whose heads equal
+// wantHead. Earlier entries have smaller heads, and later entries have greater ones. The parameter
+// skip is the byte offset in each key at which its head starts.
 //
 // It compares several heads per round, in three phases. If the range starts at the beginning of the
 // page and covers 2 to 16 cache lines of slots, it first probes one slot per cache line. It then
@@ -90,8 +90,8 @@ func (n node) narrowByHeads(lo, hi, skip int, wantHead uint64) (int, int) {
 	return lo + below, hi - above
 }
 
-// probes selects the entries at index base + (k*step)>>shift, for k = 1, 2, and so on. Their heads
-// are read skip bytes into the keys.
+// A probes value selects the entries at index base + (k*step)>>shift, for k = 1, 2, and so on. The
+// field skip is the byte offset in each key at which its head starts.
 type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) entries that probe selects, and counts how

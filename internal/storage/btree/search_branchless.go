@@ -12,7 +12,7 @@ import (
 // next entry early; see BenchmarkLookups.
 type branchlessSearch struct {
 	data     *[page.SizeBytes]byte
-	wantHead uint64 // the head of the search key, taken skip bytes into it
+	wantHead uint64 // the head of the search key, which starts after the shared prefix
 	skip     int    // length of the prefix shared by all keys of the page
 	// All entries before lo have heads smaller than wantHead. The first entry whose head is not
 	// smaller is between lo and lo+remaining, inclusive.
@@ -23,8 +23,8 @@ type branchlessSearch struct {
 	lo, remaining int
 }
 
-// begin starts a search for key among the entries of n at index from and above. It returns false if
-// an entry is malformed.
+// begin starts a search for key among the entries of n whose index is at least minIndex. It returns
+// false if an entry is malformed.
 func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
 	count := n.slotCount()
 	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0

@@ -11,9 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// The keys cover every case that the search distinguishes: equal and different heads, keys shorter
-// than a head, keys that are prefixes of others, trailing zero bytes, and both few and many keys
-// per page.
+// A search first compares the heads of keys: eight bytes of each key, read as an integer. The
+// generated keys cover every case that the search distinguishes: equal and different heads, keys
+// shorter than a head, keys that are prefixes of others, trailing zero bytes, and both few and many
+// keys per page.
 func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		prefix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "prefix")

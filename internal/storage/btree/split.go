@@ -178,7 +178,7 @@ func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
 	return right, nil
 }
 
-// parentEntry returns the parent's entry for the new page right: the separator key at index
+// parentEntry returns the parent's entry for the new page rightNo: the separator key at index
 // leftCount, and the page number.
 func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
 	t.bufferIndex = 1 - t.bufferIndex

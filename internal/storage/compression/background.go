@@ -28,8 +28,8 @@ func (s *Service) scheduleTraining() {
 	}
 }
 
-// shouldContinue reports whether the goroutine should run another round. If not, it marks the
-// goroutine as exited.
+// shouldContinue consumes the pending request for training, if any, and reports whether the
+// goroutine should run another round for it. If not, it marks the goroutine as exited.
 func (b *background) shouldContinue() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -79,7 +79,7 @@ func lookupRegistered(tx storage.Tx, id uint32) (d zdict.Dictionary, registeredT
 }
 
 // loadFromCopies looks for a dictionary in the copies, after reading the registry has failed with
-// the error cause. The transaction ID that it returns is always 0, because the copies do not record
+// registryErr. The transaction ID that it returns is always 0, because the copies do not record
 // which transaction registered a dictionary.
 func (s *Service) loadFromCopies(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
 	copies, err := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)

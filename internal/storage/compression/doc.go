@@ -7,10 +7,13 @@
 //
 // This package decides which dictionary compresses a value, when to train a new dictionary, and
 // when to drop an old one. It knows nothing about documents: a name is any label by which the
-// caller groups similar values, such as a collection name.
+// caller groups similar values, such as a collection name. Calls of mutation.Is enable deliberate
+// bugs for testing the tests, and return false in normal builds.
 //
 // The package uses these terms:
 //
+//   - The stored form of a value is a short header, followed by the compressed or unchanged bytes.
+//     The header identifies the dictionary, if any. Dictionary IDs start at 1, and 0 means none.
 //   - The registry is two trees in the environment that hold the dictionaries and their reference
 //     counts (format.go). To register a dictionary is to add it to the registry.
 //   - The copies are two files in the environment's directory, each of which holds all

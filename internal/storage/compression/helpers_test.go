@@ -35,7 +35,7 @@ type testStore struct {
 	disk vfs.FS
 	env  *storage.Env
 	svc  *compression.Service
-	opts compression.Options // options that the test overrides
+	opts compression.Options // the test's options, which the method open completes
 
 	writing *writeTx // the open transaction, if any; a failed test must roll it back, or Close would block
 }
@@ -220,7 +220,7 @@ func (s *testStore) view(t tester, fn func(tx *storage.ReadTx)) {
 }
 
 // putMany commits n orders, 64 per transaction, and returns them by key. Each key is prefix
-// followed by a letter and a digit, starting with "a0".
+// followed by two characters that count the orders: "a0", "b0" and so on up to "z0", then "a1".
 func (s *testStore) putMany(t tester, name, prefix string, orders *compressiontest.Orders, n int) map[string][]byte {
 	t.Helper()
 	written := map[string][]byte{}

@@ -97,7 +97,7 @@ type model struct {
 	orders    *compressiontest.Orders
 	write     *writeTx // nil if no transaction is open
 	committed map[string][]byte
-	pending   map[string][]byte // committed plus the changes of write
+	pending   map[string][]byte // the values that the open transaction sees, including its own changes
 	snapshots []snapshot
 }
 

@@ -116,8 +116,8 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// Begin starts a session that compresses values within tx. The caller must end it with Committed if
-// tx commits, and with Drop otherwise.
+// Begin starts a session that compresses values within tx. The caller must end it with
+// Session.Committed if tx commits, and with Session.Discard otherwise.
 func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()

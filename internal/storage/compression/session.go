@@ -101,8 +101,8 @@ func (s *Session) Committed() {
 	s.end()
 }
 
-// Drop ends the session and discards its samples and ratios. It does nothing after Committed or
-// Drop.
+// Discard ends the session and discards its samples and ratios. It does nothing after Committed or
+// Discard.
 func (s *Session) Drop() {
 	if !s.ended {
 		s.end()

@@ -6,8 +6,8 @@ import (
 
 // This file holds the Service methods that sessions call, and their helpers.
 
-// pendingCandidate returns the trained dictionary that is waiting to replace name's dictionary with
-// the ID current, or nil.
+// pendingCandidate returns name's candidate if it was trained to replace dictionary currentID, and
+// otherwise nil.
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
 // may be rolled back.

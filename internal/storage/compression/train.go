@@ -130,8 +130,8 @@ func (s *Service) finishTraining(name string, result trainOutcome) {
 	}
 }
 
-// committedDictionary returns name's committed dictionary, or nil if it has none, and reports
-// whether the registry has capacity for another.
+// committedDictionary returns name's current dictionary as of the last commit, or nil if it has
+// none, and reports whether the registry has capacity for another.
 func (s *Service) committedDictionary(name string) (current *zdict.Dictionary, hasCapacity bool, err error) {
 	err = s.opts.Env.View(func(tx *storage.ReadTx) error {
 		id, err := loadCurrentID(tx, name)

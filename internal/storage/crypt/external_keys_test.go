@@ -59,8 +59,9 @@ func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
 	}
 }
 
-// wantRejected skips the check of a sealed name or value that is nil. The shortest valid sealed
-// name has 16 bytes, and the shortest valid sealed value 40.
+// Sealed names and values must round-trip, and must fail to open after any change. The string
+// "name" is the associated data of the values. The shortest valid sealed name has 16 bytes, and the
+// shortest valid sealed value 40. The helper wantRejected skips a sealed name or value that is nil.
 func TestExternalKeys_DetectTampering(t *testing.T) {
 	key, nonce := [32]byte(sequentialBytes(32, 1)), [24]byte(sequentialBytes(24, 50))
 	keys := newExternalKeys(t, key, "an id")

@@ -10,18 +10,19 @@ const (
 )
 
 // associatedBytes is the length of the part of a page header that is authenticated but not
-// encrypted: everything before the MAC field. The nonce, which follows the MAC, is authenticated
-// implicitly.
+// encrypted: everything before the MAC field, which holds the tag. The nonce follows the MAC field.
+// It need not be part of the associated data, because a page with a modified nonce fails to open
+// anyway.
 const associatedBytes = page.HeaderBytes - TagBytes - NonceBytes
 
-// Field offsets in the nonce of a flush.
+// Field offsets in the nonce that all pages of one flush share; see Nonces.
 const (
 	nonceRandomOff = 0 // 8 random bytes, generated for each flush
 	nonceCountOff  = 8 // u32, number of the flush since the environment was opened, starting at 1
 )
 
-// HKDF info strings for the keys of an environment. A change in the meaning of a format requires a
-// new string.
+// HKDF info strings for the keys of an environment. If the meaning of the sealed data changes, its
+// key needs a new string. That yields a different key, so old data cannot be opened and misread.
 const (
 	pagesInfo   = "rookery pages 1"
 	journalInfo = "rookery journal 1"

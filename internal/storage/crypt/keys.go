@@ -107,8 +107,9 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 	copy(tag, s.sealed[len(plain):])
 }
 
-// open decrypts sealed into dst with the key that d derives for number. dst has the same length as
-// sealed, and may be the same memory. If authentication fails, open zeroes dst and returns false.
+// open decrypts ciphertext into dst with the key that d derives for number. dst has the same length
+// as ciphertext, and may be the same memory. If authentication fails, open zeroes dst and returns
+// false.
 func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associated []byte) bool {
 	wipeStack()
 	defer wipeStack()

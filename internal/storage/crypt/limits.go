@@ -4,8 +4,8 @@ import "math"
 
 // Limits of the package.
 const (
-	// flushesMax limits the flushes after one Open of an environment, so that the counter in the
-	// nonce cannot wrap.
+	// flushesMax limits the number of flushes since the environment was last opened, so that the
+	// flush counter in the nonce cannot wrap.
 	flushesMax = math.MaxUint32
 	// scratchBytesMax is the largest scratch buffer that is kept for reuse. Longer overflow runs
 	// and records are rare.

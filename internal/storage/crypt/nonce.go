@@ -18,9 +18,9 @@ import (
 // key.
 //
 // Two writes of one page get the same nonce only if both their counters and their random bytes
-// match. After r opens with f flushes each, that probability is below f*r*r/2^65. It is 1 in 32 for
-// a million opens with a million flushes each, and 1 in 33 million for a thousand opens with a
-// million flushes each.
+// match. If the environment is opened r times, with f flushes each time, that probability is below
+// f*r*r/2^65. The bound is 1 in 32 if r and f are both a million, and 1 in 33 million if r is a
+// thousand and f is a million.
 type Nonces struct {
 	random io.Reader
 	// the highest value that count may reach; flushesMax except in tests
@@ -36,6 +36,9 @@ func NewNonces(random io.Reader) *Nonces { return &Nonces{random: random, countM
 
 // Next returns the nonce for the next flush. It returns a *NonceExhaustedError if the counter is
 // exhausted, or an error from the random source.
+//
+// The branch for mutation.ReuseNonce is a deliberate bug for mutation testing. A normal build never
+// takes it.
 func (n *Nonces) Next() (nonce [NonceBytes]byte, err error) {
 	count, err := n.nextCount()
 	if err != nil {

@@ -72,7 +72,8 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	const seed = 7
 	t.Logf("seed %d", seed)
 	rng, entropy := rand.New(rand.NewPCG(seed, 0)), newRandom(seed)
-	// hashes of page and nonce; 10 million 64-bit hashes collide by accident once in 370,000 runs
+	// For each write, the hash of its page number and nonce. Ten million 64-bit hashes collide by
+	// accident once in 370,000 test runs.
 	seals := make([]uint64, 0, writes)
 	nextPage, backupPage := uint64(1), uint64(1)
 	nonces, openCount := crypt.NewNonces(entropy), 1
@@ -90,8 +91,9 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// One flush writes up to six consecutive pages. nextPage counts quarter pages, and steps
-		// back a little after each flush, so that later flushes write some pages again.
+		// One flush writes up to six consecutive pages. position is the next page to write, in
+		// quarters of a page. It steps back a little after each flush, so that later flushes write
+		// some pages again.
 		for range min(1+rng.IntN(6), writes-len(seals)) {
 			var seal [20]byte
 			binary.LittleEndian.PutUint64(seal[:], nextPage/4)

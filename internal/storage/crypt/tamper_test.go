@@ -94,7 +94,8 @@ func TestOpenPage_ReportsReason(t *testing.T) {
 		page.SetOverflowBytes(huge, page.OverflowBytesMax+1)
 		wantTamperError(huge, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		wantTamperError(nil, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
-		// A page that was never sealed, or has only a plain checksum.
+		// A page that was never encrypted: first all zeros, then with the checksum that page.Seal
+		// gives a page of an unencrypted environment.
 		wantTamperError(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the tag does not agree")
 		plain := plainRun(7, 1)
 		page.Seal(plain)

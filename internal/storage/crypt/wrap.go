@@ -59,7 +59,8 @@ func newWrapper(master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte) (cipher.AEA
 }
 
 // newXChaCha returns the cipher that XChaCha20-Poly1305 derives from a key and the first 16 bytes
-// of a nonce, and a function that erases it.
+// of a nonce, and a function that erases it. Used with shortNonce, it gives the same output as
+// chacha20poly1305.NewX, whose derived key this package could not erase.
 func newXChaCha(parentKey *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
 	key, err := chacha20.HChaCha20(parentKey[:], nonce)
 	invariant.Assert(err == nil, "HChaCha20: %v", err)

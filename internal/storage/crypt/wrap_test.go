@@ -42,6 +42,8 @@ func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
 	}
 }
 
+// Unwrap must fail if any bit of any input is flipped. The input that is labeled "name" is the
+// associated data.
 func TestUnwrap_DetectsEveryFlippedBit(t *testing.T) {
 	master, key, nonce, name := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50)), []byte("name")
 	wrapped := crypt.AppendWrapped(nil, &master, &key, &nonce, name)

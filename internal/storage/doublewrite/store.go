@@ -64,7 +64,7 @@ type Options struct {
 // the other file if that is free. If neither is, the flush appends to the current file.
 type Store struct {
 	opts Options
-	tx   uint64 // the transaction being flushed
+	tx   uint64 // the transaction being flushed; during Open, the transaction of the newest batch found so far
 	// index of the file that Write appends to
 	current int
 	files   [2]imageFile
@@ -136,9 +136,9 @@ func (s *Store) Begin(syncedTx, flushTx uint64) {
 	s.files[s.current].freeAfterTx = max(s.files[s.current].freeAfterTx, flushTx)
 }
 
-// CanRewind reports whether the current file holds only images written since recovery. These are
-// obsolete once the data file is synced, so the file can be rewound if the disk is too full to
-// extend it.
+// CanRewind reports whether the current file holds images, and recovery needs none of them. Such
+// images are obsolete once the data file is synced, so the file can be rewound if the disk is too
+// full to extend it.
 func (s *Store) CanRewind() bool {
 	f := &s.files[s.current]
 	return f.off > 0 && f.freeAfterTx != keepForRecovery
@@ -291,9 +291,10 @@ type decodedBatch struct {
 	images     []Image // Image.Off is relative to the start of the batch
 }
 
-// readBatch reads the batch at off. If there is no valid batch, it returns the zero decodedBatch
-// and no error. A batch in a newer format, whose magic differs from imagesMagic only by a higher
-// last digit, causes the error of Options.NewerFormat.
+// readBatch reads the batch at offset off of f, which is fileBytes long. If there is no valid batch
+// of this environment, it returns the zero decodedBatch and no error. A batch in a newer format,
+// whose magic differs from imagesMagic only by a higher last digit, causes the error of
+// Options.NewerFormat.
 func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 	var head [headerBytes]byte
 	if size-off < page.SizeBytes {

@@ -99,12 +99,12 @@ func (r *Runs) freeBits(i, end int) uint64 {
 // allFree is the result of freeBits for a word whose cells are all free.
 const allFree = ^uint64(0)
 
-// runStarts returns the bits at which n consecutive free cells begin within one word. free has a
-// bit set for each free cell.
+// runStarts returns the bits at which n consecutive free cells begin within one word. The argument
+// free has a bit set for each free cell.
 //
-// After each step, a bit is still set only if it starts a run of at least length free cells. ANDing
-// the word with itself shifted by length doubles that length, so the loop takes about log2(n)
-// steps.
+// The loop keeps the invariant that a bit is set only if at least k consecutive free cells start
+// there. ANDing the word with itself shifted by k bits doubles k, so the loop takes about log2(n)
+// iterations.
 func runStarts(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0

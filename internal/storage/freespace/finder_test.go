@@ -102,9 +102,9 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 }
 
 // Each call of wantFit gives the number of cells, the preferred position, and the expected first
-// cell. The first two requests find exact fits in exampleWord. The third gets cells 64 to 68, where
-// the upward search starts. The fourth finds nothing above its position, and on the way down passes
-// several longer runs before it reaches the run of 8 cells at 47.
+// cell. The first two requests find exact fits in exampleWord. The third finds the five free cells
+// from 64 to 68, where the upward search starts. The fourth finds nothing above its position, and
+// on the way down passes several longer runs before it reaches the run of 8 cells at 47.
 func TestFit_ChoosesTightestNearbyRun(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	wantFit := func(n, near, want int) {

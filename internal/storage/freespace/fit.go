@@ -31,7 +31,8 @@ func fit(cells Cells, totalCells, n, nearCell int) (best Run, wordsRead int, ok 
 		return best, above.WordsRead, true
 	}
 	// A run that straddles origin has fewer than n cells at or above origin; otherwise the upward
-	// search would have found it.
+	// search would have found it. Starting the downward search at origin+n therefore includes the
+	// whole of such a run.
 	below := RunsBack{Cells: cells, Pos: min(totalCells, origin+n)}
 	best, ok = tightestBelow(&below, n, origin)
 	return best, above.WordsRead + below.WordsRead, ok
@@ -39,6 +40,9 @@ func fit(cells Cells, totalCells, n, nearCell int) (best Run, wordsRead int, ok 
 
 // tightestAbove returns the best run of at least n cells at or after runs.Pos, by the rule that Fit
 // describes. Each tighter run that it finds reduces the distance that remains to be searched.
+//
+// The branch for mutation.FitOneShort is a deliberate bug for mutation testing. A normal build
+// never takes it.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	origin, limitCell := runs.Pos, runs.end()
 	for {

@@ -79,6 +79,10 @@ func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 
 // A run that turns out to be too short can lead the search into a word beyond the distance limit.
 // Runs that begin in that word must not become candidates.
+//
+// The run at 129 wastes four cells, which limits the search to the words before cell 320. The run
+// at 262 is one cell too short, and the search must read the word at 320 to find its end. The exact
+// fit at 321 begins in that word.
 func TestFit_IgnoresRunsBeyondDistanceLimit(t *testing.T) {
 	cells := allBusyCells(384)
 	markFree(cells, 129, 63)
@@ -176,9 +180,9 @@ func markFree(cells freespace.Cells, cell, n int) {
 	}
 }
 
-// worstCaseCells returns a span on which Fit performs worst. In the given direction from near, each
-// run wastes just enough cells for the search to continue, and the runs are packed as densely as
-// that allows.
+// worstCaseCells returns a span on which Fit performs worst. The free runs lie above near if
+// direction is 1, and below it if direction is -1. Each run wastes just enough cells for the search
+// to continue, and the runs are packed as densely as that allows.
 func worstCaseCells(n, near, direction int) freespace.Cells {
 	cells := allBusyCells(freespace.SpanPages)
 	from := near / 64 * 64

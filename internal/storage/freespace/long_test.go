@@ -136,9 +136,9 @@ func historyLength(t *testing.T) int {
 }
 
 // The history oscillates between a nearly empty file and a full one, in which every page of both
-// spans is allocated. While growing is set, seven of eight operations allocate; otherwise seven of
-// eight free. Once the file has almost reached the end of the second span, the history allocates
-// only single pages, so that it uses up every free page.
+// spans is allocated. While the file is filling up, seven of eight operations allocate; while it is
+// emptying, seven of eight free. Once the file has almost reached the end of the second span, the
+// history allocates only single pages, so that it uses up every free page.
 func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)

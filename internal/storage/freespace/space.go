@@ -22,8 +22,9 @@ type Pages interface {
 // A freed page can be allocated again immediately. Package storage preserves its old contents for
 // older snapshots.
 //
-// The methods of Pages must not call back into Space, because maintaining the bitmap never
-// allocates or frees a page. Space asserts this.
+// Alloc and Free are not re-entrant: the methods of Pages must not call them, and Space asserts
+// this. Those methods never need to, because bitmap pages have fixed page numbers, so writing one
+// does not allocate or free a page.
 type Space struct {
 	pages    Pages
 	view     View
@@ -140,8 +141,8 @@ func (s *Space) createSpan(span int) error {
 }
 
 // markBusy marks n free cells of a span as busy and returns the first page number. It returns a
-// *BitmapError if they are not free, which can happen only if the bitmap is corrupt: cells at or
-// after NextPage must be clear.
+// *BitmapError if they are not free. That can happen only if the bitmap is corrupt: grow takes the
+// cells at or after NextPage without searching them, because they are clear in a valid bitmap.
 func (s *Space) markBusy(span, cell, n int) (page.No, error) {
 	cells, err := s.copyCells(span)
 	if err != nil {
@@ -158,7 +159,8 @@ func (s *Space) markBusy(span, cell, n int) (page.No, error) {
 }
 
 // Free frees the n pages starting at no. It returns a *NotAllocatedError if they are not all
-// allocated or cannot form a single run.
+// allocated, or cannot have been allocated as one run, for example because they include a bitmap
+// page.
 func (s *Space) Free(no page.No, n int) error {
 	if no < FirstPage || n < 1 || n > RunPagesMax || no >= s.view.Next || page.No(n) > s.view.Next-no ||
 		cellIndex(no) == 0 || cellIndex(no)+n > SpanPages {

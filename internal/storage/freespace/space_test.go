@@ -164,7 +164,7 @@ func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	s, pages := newSpace(t)
 	const second = freespace.FirstPage + freespace.SpanPages
-	// Hints now records that the first span has no free page below NextPage
+	// This allocation makes Hints record that the first span has no free page below NextPage.
 	if got := mustAlloc(t, s, 1, 0); got != 3 {
 		t.Fatalf("got page %d, want 3", got)
 	}

@@ -180,7 +180,8 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 	}
 }
 
-// Concurrent readers see every event of many concurrent writers exactly once.
+// Concurrent readers see every event of many concurrent writers exactly once. Each writer uses its
+// own number, from 1, as the size of its events.
 func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 	// There are more writers than the recorder can track as running, but fewer events than the ring
 	// holds, so no event is lost.

@@ -70,9 +70,8 @@ func (l *slowList) add(e Event) {
 	l.count++
 }
 
-// since returns the retained events, oldest first. It omits as many of the earliest events ever
-// added as the argument skip specifies, so a caller that passes an earlier value of count gets only
-// the events added since then.
+// since returns the events that were added after l.count had the value skip, oldest first, as far
+// as they have not been overwritten. If skip is 0, it returns the whole list.
 func (l *slowList) since(skip uint64) []Event {
 	if l.count > SlowMax {
 		skip = max(skip, l.count-SlowMax)
@@ -116,9 +115,9 @@ type Watch struct {
 func (r *Recorder) Watch() *Watch { return &Watch{recorder: r} }
 
 // Poll returns what is new since the previous call. hanging lists the running operations that have
-// become slow, each only once, and ended lists the slow operations that have completed. An
-// operation can therefore appear first in hanging and, in a later call, in ended. Calls must not be
-// concurrent.
+// become slow, and ended lists the slow operations that have completed. An operation can therefore
+// appear first in hanging and, in a later call, in ended. It appears in hanging only once, even if
+// the Recorder has several watches. Calls must not be concurrent.
 func (w *Watch) Poll() (hanging []Running, ended []Event) {
 	r := w.recorder
 	now := r.now()

@@ -79,7 +79,8 @@ func timeRange(events []Event) (from, to time.Time) {
 }
 
 // drawTracks draws the time axis and, below it, one row per track that has events. The axis is 10
-// characters wider than t.Width, because each row also has a label of 8 characters and two bars.
+// characters wider than t.Width, because each row also has a label of 8 characters and a "|" on
+// either side.
 func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
 	width := time.Duration(t.Width)
 	columnDuration := max(to.Sub(from)/width, 1)

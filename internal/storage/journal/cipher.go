@@ -43,6 +43,9 @@ func encrypt(header, payload []byte, tx uint64, c Cipher) error {
 // decrypt returns the plaintext of payload: payload itself if the record is not encrypted, and
 // otherwise a buffer owned by d. The associated data is the header as encrypt saw it, with the hash
 // and the tag still zero.
+//
+// mutation.AcceptPlain is a deliberate bug for mutation testing, and is never active in a normal
+// build.
 func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
 	algorithm := header[cipherOff]
 	switch {

@@ -15,8 +15,8 @@ import (
 const mergeGapBytes = 16
 
 // A difference that has reached longDiffBytes is usually a table row, and is likely to continue.
-// Beyond that length, only one word every strideBytes is compared, until an equal word is found.
-// The bytes in between are written whether or not they changed.
+// Beyond that length, only one 8-byte word every strideBytes is compared, until an equal word is
+// found. The bytes in between are written whether or not they changed.
 const (
 	longDiffBytes = 128
 	strideBytes   = 64
@@ -35,6 +35,9 @@ var zeros [PageBytes]byte
 // Each range consists of its length (uvarint, never 0), its distance from the end of the previous
 // range (uvarint), and its bytes. A length of 0 terminates the list. Ranges resolve to absolute
 // offsets and contain the new bytes themselves, so applying them is idempotent.
+//
+// mutation.DiffMissesEnd is a deliberate bug for mutation testing, and is never active in a normal
+// build.
 func AppendDiff(dst, before, after []byte) []byte {
 	// The if statement guards Assert, because an unconditional call would allocate for its two
 	// format arguments on every page.

@@ -122,6 +122,9 @@ func FuzzApplyDiff(f *testing.F) {
 	})
 }
 
+// BenchmarkAppendDiff compares a page with itself ("same"), with a copy in which one byte and one
+// range of 400 bytes were overwritten, as by inserting an entry ("insert"), and with a page that
+// differs in every byte ("all").
 func BenchmarkAppendDiff(b *testing.B) {
 	random := rand.New(rand.NewPCG(1, 2))
 	before := randomPage(random)

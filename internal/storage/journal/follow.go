@@ -41,8 +41,9 @@ func (f *Follower) Current() Start { return f.current }
 // Close closes the Follower's open file, if any.
 func (f *Follower) Close() { f.window.close() }
 
-// Next returns the next record without its padding. The bytes are valid until the next call. Next
-// returns ErrNoSuccessor if there is no such record.
+// Next returns the successor of the last record read, without its padding. The bytes are valid
+// until the next call. Next returns ErrNoSuccessor if the journals have no such record before the
+// Follower's end position.
 func (f *Follower) Next() (Header, []byte, error) {
 	for pos := f.current.Position; ; {
 		h, record, err := f.read(pos)
@@ -58,7 +59,8 @@ func (f *Follower) Next() (Header, []byte, error) {
 			return Header{}, nil, err
 		}
 		i, _ := slices.BinarySearch(f.fileNumbers, pos.Journal+1)
-		// Skip files that never held a record, but stop at a record that is not the successor.
+		// If there is no record at pos, the successor may be at the start of a later file; some
+		// files never held a record. A valid record that is not the successor ends the search.
 		if i == len(f.fileNumbers) || record != nil {
 			return Header{}, nil, ErrNoSuccessor
 		}

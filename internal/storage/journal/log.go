@@ -40,7 +40,8 @@ type Log struct {
 	pool *pool
 
 	// The following fields are used only by Append.
-	current  vfs.File
+	current vfs.File
+	// journal number of the current file
 	number   uint64
 	size     int64 // size of current
 	off      int64 // offset of the next record in current
@@ -84,6 +85,9 @@ func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
 // After a *TooLargeError, or any other error that is transient according to vfs.IsTransient,
 // nothing was written and Append may be called again. The log must not be used after any of the
 // remaining errors.
+//
+// mutation.LoseRecord, which drops one record in 16, is a deliberate bug for mutation testing, and
+// is never active in a normal build.
 func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if len(payload) > PayloadBytesMax {
 		return AppendResult{}, &TooLargeError{Bytes: len(payload)}
@@ -150,7 +154,8 @@ func (l *Log) Close() error {
 }
 
 // WriteError reports a failure after which it is unknown what reached the disk: in writing a
-// record, in closing the previous file, or in syncing the directory after a file got its name.
+// record, in closing the previous file, or in syncing the directory after a new or recycled file
+// was renamed to become the next journal.
 type WriteError struct {
 	At  Position
 	Err error

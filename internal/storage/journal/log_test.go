@@ -133,8 +133,11 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 	}
 }
 
-// flipBit takes a file number and an offset in that file. The records are 4096 bytes apart, and
-// each starts with a header of 256 bytes.
+// Replay must fail if a record is damaged or missing although later records are valid. With
+// IgnoreInvalid it must succeed, and still report the gap and the last transaction.
+//
+// The helper flipBit takes a file number and an offset in that file. The records are 4096 bytes
+// apart, and each starts with a header of 256 bytes.
 func TestReplay_RejectsGapInLog(t *testing.T) {
 	wantGapDetected := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()

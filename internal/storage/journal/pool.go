@@ -13,7 +13,8 @@ import (
 // pool owns the files of a log: those in use, the next file, and the spares.
 //
 // The next file is created while commits still go to the current one. The goroutine that creates it
-// sets creating, and others wait on changed. File operations that touch the disk run without mu.
+// sets p.creating, and any other goroutine that needs the file waits on the condition p.changed.
+// File operations that touch the disk run without p.mu.
 type pool struct {
 	opts Options
 
@@ -22,7 +23,7 @@ type pool struct {
 	needsNext atomic.Bool
 
 	mu          sync.Mutex
-	changed     *sync.Cond // signaled when creating becomes false
+	changed     *sync.Cond // signaled when p.creating becomes false
 	files       []fileInfo // files in use, sorted by number; the last is the current one
 	spares      []fileInfo
 	next        *preparedFile
@@ -273,8 +274,9 @@ func (p *pool) removeIfExists(name string) error {
 	return p.opts.FS.Remove(name)
 }
 
-// retire turns the files whose numbers are less than firstKept into spares. It keeps the largest
-// SparesMax spares and deletes the others.
+// retire turns the files whose numbers are less than firstKept into spares, but deletes any that
+// are larger than Options.BytesMax. Of the spares, it keeps the SparesMax largest and deletes the
+// others.
 func (p *pool) retire(firstKept uint64) error {
 	for {
 		retired, keep, ok := p.popRetirable(firstKept)

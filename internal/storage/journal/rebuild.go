@@ -95,8 +95,9 @@ func (r *Rebuilder) finishFile() error {
 	return errors.Join(err, r.Close())
 }
 
-// Finish makes the log durable, and arranges it so that Replay can start at from. It returns a
-// *DecodeError if the first record is not the successor of from.
+// Finish makes the log durable, and arranges its files so that Replay can begin at start. It
+// returns a *DecodeError unless the first record added belongs to env and is the successor of the
+// record that ends at start.
 func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	if r.first.Tx != 0 {
 		if err := checkFollows(r.first, env, from); err != nil {

@@ -99,6 +99,9 @@ func (d *Decoder) detach(r *Record) {
 // ReadHeader verifies the hash of the whole record at the start of src, and returns the record's
 // header and its length in the file. It does not decode the payload, so it needs no cipher. State
 // points into src. It returns a *DecodeError like Decode.
+//
+// mutation.TrustTornRecord is a deliberate bug for mutation testing, and is never active in a
+// normal build.
 func ReadHeader(src []byte) (h Header, size int, err error) {
 	stored, err := storedBytes(src)
 	if err != nil {
@@ -120,7 +123,9 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 //
 // A record of the current version whose version field alone is corrupt is not reported as newer:
 // its hash matches once the field is restored. To check this, NewerVersion calls read, which must
-// return the first n bytes of the record, or fewer at the end of the file.
+// return the first n bytes of the record, or fewer at the end of the file. If the header is invalid
+// even with the field restored, the record counts as newer, because a newer version may lay out the
+// other fields differently.
 func NewerVersion(header []byte, read func(n int) ([]byte, error)) (found uint16, err error) {
 	if len(header) < HeaderBytes || binary.LittleEndian.Uint64(header[magicOff:]) != magic {
 		return 0, nil

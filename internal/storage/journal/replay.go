@@ -109,7 +109,8 @@ func (r *replayer) run(apply func(Record) error) error {
 	}
 }
 
-// noWait stands in for the result of startApply before the first record.
+// noWait returns at once. It replaces the wait function of startApply until the first record has
+// been read.
 func noWait() error { return nil }
 
 // startApply starts applying record in another goroutine, and returns a function that waits for the
@@ -204,6 +205,9 @@ func (o *Options) matchesHeader(header []byte, number uint64) bool {
 
 // checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
 // log.
+//
+// mutation.AcceptGap is a deliberate bug for mutation testing, and is never active in a normal
+// build.
 func (r *replayer) checkEnd() error {
 	if mutation.Is(mutation.AcceptGap) {
 		return nil

@@ -23,6 +23,9 @@ func Seal(run []byte) {
 //
 // Any error is a *ChecksumError. For an overflow run, pass at least its RunLen pages; any further
 // bytes are ignored.
+//
+// mutation.AcceptMisplacedPage and mutation.TrustPages are deliberate bugs for mutation testing,
+// and are never active in a normal build.
 func Verify(run []byte, no No) error {
 	if len(run) < SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}

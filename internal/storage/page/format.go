@@ -20,10 +20,10 @@ const (
 	flagsOff    = 9  // u8, meaning depends on the kind; currently zero for all kinds
 	lowerOff    = 10 // u16, offset of the end of the area that grows up from the header (slots, keys)
 	upperOff    = 12 // u16, offset of the start of the area that grows down from the end (entries)
-	deadOff     = 14 // u16, number of bytes at or above upper that no entry uses any more
+	deadOff     = 14 // u16, number of bytes in the entry area (see upperOff) that no entry uses any more
 	overflowOff = 16 // u32, length of the value in an overflow run, which is always below 4 GiB
 	txOff       = 20 // u64, the transaction that wrote this version
-	ownerOff    = 28 // u64, ID of the owning structure, assigned by package storage; 0 if unknown
+	ownerOff    = 28 // u64, the structure that the page belongs to, or 0 if unknown; see Owner
 	macOff      = 36 // 128 bits: XXH3-64 and eight zero bytes in unencrypted files, the AEAD tag in encrypted ones
 	nonceOff    = 52 // 96 bits: zero in unencrypted files
 
@@ -75,8 +75,9 @@ func (k Kind) String() string {
 // Init sets the page number and kind, and resets the flags, lower, upper, dead and overflow fields
 // to those of an empty page.
 //
-// It leaves the transaction, owner, MAC and nonce fields unchanged. They belong to the code that
-// allocates and seals pages.
+// It leaves the transaction, owner, MAC and nonce fields unchanged. The code that allocates and
+// seals pages sets the transaction, MAC and nonce, and the structure that uses the page may set the
+// owner.
 func Init(p []byte, no No, k Kind) {
 	h := p[:HeaderBytes]
 	binary.LittleEndian.PutUint64(h[numberOff:], uint64(no))
@@ -134,7 +135,8 @@ func Tx(p []byte) uint64 { return binary.LittleEndian.Uint64(p[txOff:]) }
 // SetTx sets the ID of the transaction that wrote this version of the page.
 func SetTx(p []byte, id uint64) { binary.LittleEndian.PutUint64(p[txOff:], id) }
 
-// Owner returns the ID of the structure that the page belongs to, or 0 if it is unknown.
+// Owner returns the ID of the structure that the page belongs to, or 0 if it is unknown. Only
+// package section sets it, to the number of the section's header page.
 func Owner(p []byte) uint64 { return binary.LittleEndian.Uint64(p[ownerOff:]) }
 
 // SetOwner sets the ID of the structure that the page belongs to.

@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Arena allocates memory for decrypted pages, in frames of FrameBytes. It grows without limit, so
-// callers must bound their own use. Unless Options.MustLock is set, it leaves some of the system's
-// quota of locked memory for keys.
+// Arena allocates memory for decrypted pages, in frames of FrameBytes. It obtains that memory from
+// the system in larger blocks, called chunks. It grows without limit, so callers must bound their
+// own use. Unless Options.MustLock is set, it leaves some of the system's quota of locked memory
+// for keys.
 type Arena struct {
 	options Options
 

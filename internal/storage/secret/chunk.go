@@ -68,6 +68,9 @@ func (c *chunk) freeRun(b []byte) int {
 }
 
 // wipe overwrites memory that is being freed.
+//
+// mutation.SkipWipe is a deliberate bug for mutation testing, and is never active in a normal
+// build.
 func wipe(b []byte) {
 	if mutation.Is(mutation.SkipWipe) {
 		return

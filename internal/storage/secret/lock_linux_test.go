@@ -170,7 +170,7 @@ func TestChild_FailsWithMustLock(t *testing.T) {
 
 // Decrypted pages never use up the locked memory quota, so that another database's key can still be
 // locked. Of the four chunks, only the first stays locked, and the other three count as lock
-// failures.
+// failures. After that, 60 keys must still be locked; the arena's headroom is sized for 64.
 func TestChild_LeavesHeadroomForKeys(t *testing.T) {
 	limitLockedMemory(t, 2*secret.ChunkBytes+100<<10) // two chunks would fit, but leave too little headroom
 	a := newArena(t)

@@ -88,6 +88,8 @@ func (s *Sealed) Destroy() {
 // Locked reports whether the key's memory is locked against swapping.
 func (s *Sealed) Locked() bool { return s.memory.lockErr == nil }
 
+// releaseIfDestroyed wipes the key and releases its memory if Destroy has been called and no caller
+// has the key open. The caller must hold stateMu.
 func (s *Sealed) releaseIfDestroyed() {
 	if s.destroyed && s.openCount == 0 {
 		s.cleanup.Stop()

@@ -91,7 +91,8 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 }
 
 // checkSection checks the data pages of the section with header h. It also checks that the header
-// records no level for the pages that have not been created.
+// records no level for the pages that have not been created, and that the section has rows or the
+// active page, since it should otherwise have been freed.
 func (c *checker) checkSection(h headerPage, no page.No) {
 	c.markReached(no, h.pageCount())
 	c.found.Sections++

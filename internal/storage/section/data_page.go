@@ -175,7 +175,7 @@ func (d dataPage) remove(slot int) {
 }
 
 // dropCell frees the bytes of the cell in slot. The lowest cell joins the contiguous free space at
-// once; the bytes of any other cell are dead until compact.
+// once; the bytes of any other cell are dead until the page is compacted.
 func (d dataPage) dropCell(slot int) {
 	off, length := d.slot(slot)
 	length &^= stubBit

@@ -96,6 +96,8 @@ func (s *Sections) newOverflowRun(headerNo page.No, n int) (page.No, []byte, err
 }
 
 // freeOverflowRun frees the overflow run that a stub points to, and returns the length of its row.
+//
+// mutation.LeakRun is a deliberate bug for mutation testing, and is never active in a normal build.
 func (s *Sections) freeOverflowRun(no page.No) (int, error) {
 	run, err := readOverflowRun(s.pages, no)
 	if err != nil {

@@ -56,7 +56,8 @@ func TestInsert_ModifiesOnePageWithoutAllocating(t *testing.T) {
 	if len(f.pages.changed) != 1 {
 		t.Errorf("%d pages changed, want 1", len(f.pages.changed))
 	}
-	allocs := testing.AllocsPerRun(5, func() { // only a few runs, so that all rows still fit into the first page
+	// only a few iterations, so that all rows still fit into the first page
+	allocs := testing.AllocsPerRun(5, func() {
 		if _, err := f.Insert(data); err != nil {
 			t.Fatal(err)
 		}
@@ -418,9 +419,9 @@ func metadataOffsets(p []byte) []int {
 	return offs
 }
 
-// FuzzPages overwrites the bytes at offset off in one of the pages with damage, and checks that no
-// operation panics afterwards. The seeds damage a slot, the fields lower and upper of a data page,
-// and a section header.
+// FuzzPages writes the bytes of the argument damage into one of the pages, at offset off, and
+// checks that no operation panics afterwards. The seeds corrupt a slot, the fields lower and upper
+// of a data page, and a section header.
 func FuzzPages(f *testing.F) {
 	f.Add(uint16(70), []byte{0xFF, 0xFF}, uint8(1))
 	f.Add(uint16(10), []byte{0, 0, 0, 0}, uint8(1))

@@ -71,8 +71,9 @@ func (w *Workload) CommitAsync(env *storage.Env) (*storage.Pending, error) {
 	return pending, nil
 }
 
-// commit makes the changes of the next transaction and submits it. It also calls WriteTx.Prepare at
-// random points, chosen by a separate generator so that they do not affect the changes.
+// commit makes the changes of the next transaction and submits it. It also calls WriteTx.Prepare,
+// which does some of the commit's encoding in advance and must not alter the result, at random
+// points. A separate generator chooses these points, so that they do not affect the changes.
 func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
 	random := rand.New(rand.NewPCG(w.seed, uint64(w.commits)))
 	prepareRandom := rand.New(rand.NewPCG(w.seed, ^uint64(w.commits)))

@@ -47,12 +47,14 @@ func (t *Table) allIndexes() []*index {
 	return list
 }
 
-// tableCopier is the storage.Part of a table. It holds the progress of the copy between batches.
+// tableCopier is the storage.Part of a table. storage.Copy works in batches (storage.Batch), each
+// of which is one write transaction in the destination. tableCopier remembers where to continue in
+// the next batch.
 type tableCopier struct {
 	table       *Table
 	leading     *index
-	order       []*index // the leading index comes first
-	indexesDone int      // number of indexes in order that are completely copied
+	order       []*index // the indexes in the order in which they are copied; the leading index comes first
+	indexesDone int      // number of indexes, from the start of c.order, that are completely copied
 	last        []byte   // tree key of the last entry copied from the current index; nil before the first
 	key         []byte   // scratch buffer for keys
 }

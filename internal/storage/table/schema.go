@@ -9,7 +9,7 @@ import (
 )
 
 // Row is one stored row. It points into a page, and is valid until the transaction ends or writes.
-// Copy it to keep it longer.
+// To keep it longer, copy the result of its Bytes method and parse that copy.
 type Row = row.Row
 
 // Schema describes the rows of a table and its indexes.

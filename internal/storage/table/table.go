@@ -107,6 +107,7 @@ type writeOp struct {
 	row     []byte      // the new row, encoded
 	key     []byte      // the row's primary key
 	keyBuf  []byte      // backing memory for the keys that are not simply one of the caller's fields
+	// ID of the new row; set by putRow
 	id      section.RowID
 	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID

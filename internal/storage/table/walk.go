@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Walk is like Ascend, for long-running scans. Each time it has read tx.PulseBytes, it renews tx to
-// the latest committed state, so that it retains neither old pages nor journals. "" names the
-// primary index.
+// Walk is like Ascend, for long-running scans. Each time the bytes that it has read reach the
+// threshold tx.PulseBytes, it renews tx to the latest committed state, so that it retains neither
+// old pages nor journals. "" names the primary index.
 //
 // A row is therefore valid only until the next one is requested, and the caller must not hold on to
 // anything else from tx. A row that exists unchanged during the whole walk is yielded exactly once.

@@ -21,6 +21,8 @@ func newWalkTable() *table.Table {
 	})
 }
 
+// openWithPulseBytes opens an in-memory environment in which a Walk renews its transaction each
+// time it has read pulseBytes bytes (see storage.Options.PulseBytes).
 func openWithPulseBytes(t rapid.TB, pulseBytes int64) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()

@@ -35,7 +35,9 @@ func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress))
 	return (&backupRun{Runner: r, fullRequested: full, onProgress: progress}).backUp(ctx, r.destinations)
 }
 
-// backupRun holds the state of one backup of the task, across all its targets.
+// backupRun holds the state of one backup of the task, across all its targets. It makes one pass
+// through all steps of a backup (see runPass), and a second pass for any targets that were too slow
+// for the first.
 type backupRun struct {
 	*Runner
 	fullRequested bool
@@ -107,8 +109,9 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 			r.beginStage(StageDrill, 0, 0)
 			if up.err = r.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); isErrorType[*verify.NoSpaceError](up.err) {
 				r.beginStage(StageRetention, 0, 0)
-				// The drill lacked disk space, which retention may free. The failed upload is
-				// skipped by the retention below, so apply it here. Its errors go into the result.
+				// The drill lacked disk space, which retention may free. Because up.err is now set,
+				// the retention step below skips this target, so apply retention here.
+				// applyRetention stores its errors in up.result.
 				_ = r.applyRetention(ctx, up)
 			}
 		}
@@ -147,7 +150,7 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 	return timeline
 }
 
-// readEtag records the database's last etag. If it cannot be read, all uploads fail.
+// readEtag records the database's last etag. If it cannot be read, the backup fails in all targets.
 func (r *backupRun) readEtag(uploads []*targetUpload) {
 	stats, err := r.opts.DB.Stats()
 	if r.etag = stats.Documents.LastEtag; err != nil {
@@ -205,8 +208,8 @@ func (r *backupRun) isUnchanged(up *targetUpload) bool {
 // samePoint reports whether a and b are the same commit. It ignores their times.
 func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.Hash }
 
-// groupUploads returns the uploads that need backup files, grouped so that the members of a group
-// receive identical files.
+// groupUploads returns the elements of uploads whose targets need backup files, grouped so that the
+// targets of a group receive identical files.
 func groupUploads(uploads []*targetUpload) (groups [][]*targetUpload) {
 	groupIndex := map[string]int{}
 	for _, up := range activeUploads(uploads) {
@@ -232,7 +235,7 @@ func groupUploads(uploads []*targetUpload) (groups [][]*targetUpload) {
 	return groups
 }
 
-// newManifest starts the manifest of the backup for one group of uploads.
+// newManifest starts the manifest of the backup for one group of targets (see groupUploads).
 func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timeline) archive.Manifest {
 	m := archive.Manifest{
 		Kind: r.config.Kind, Owner: r.owner, Database: r.opts.DB.Name(), Node: r.opts.NodeTag, ReplicaID: r.opts.DB.ID(), Timeline: timeline.Name(),

@@ -61,6 +61,8 @@ func TestBackup_RestoresEachBackupOfAChain(t *testing.T) {
 	})
 }
 
+// Before each of the first two backups, the test calls backuptest.IndexDigest only because it waits
+// until the indexes are up to date.
 func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 2, 1, func(f *fixture) {
@@ -93,7 +95,8 @@ func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 	})
 }
 
-// Commits, flushes and syncs happen between the files of a snapshot, enough of them to require
+// Commits, flushes and syncs happen between the files of a snapshot. The rate limit slows the
+// snapshot down so that they overlap with it, and tailBytesMax is so small that they require
 // further rounds.
 func TestBackup_IsConsistentUnderLoad(t *testing.T) {
 	highestRound := 0
@@ -262,6 +265,8 @@ func TestBackup_TargetsShareTheRateLimit(t *testing.T) {
 	})
 }
 
+// A one-time backup has task ID 0. The test cancels one such backup and completes two more, which
+// must both be full ones, since there is no state to build on.
 func TestBackup_OneTimeBackupLeavesNoStateOrHolds(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 8, 1, func(f *fixture) {
@@ -286,8 +291,12 @@ func TestBackup_OneTimeBackupLeavesNoStateOrHolds(t *testing.T) {
 	})
 }
 
-// A chain is locked for LockFor+FullEvery+lockSlack, here 27 hours. It accepts an incremental
-// backup only while at least LockFor (24 hours) of that lock remain, that is, for 3 hours.
+// After each disruption, a request for an incremental backup must result in a full one. The state
+// file is damaged by a change that keeps its JSON valid, so that only its checksum reveals it.
+//
+// For the case of the object lock: a chain is locked for LockFor+FullEvery+lockSlack, here 27
+// hours. It accepts an incremental backup only while at least LockFor (24 hours) of that lock
+// remain, that is, for 3 hours.
 func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 	skipIfShort(t)
 	for name, disrupt := range map[string]func(f *fixture){
@@ -326,6 +335,8 @@ func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 	}
 }
 
+// The test rolls the database back by replacing its disk with a copy (older) from before the
+// incremental backup. That backup must stay restorable, although the database has lost its commits.
 func TestBackup_RollbackStartsNewTimeline(t *testing.T) {
 	withFixture(t, 10, 1, func(f *fixture) {
 		f.start()
@@ -416,8 +427,8 @@ func (f *fixture) wantLogicalRestore(target *targettest.Memory) {
 
 // A chain of logical backups restores in both targets, although one of them missed a backup. The
 // test also checks that the next backup is a full one after the task's holds on tombstones were
-// released, and that Cleanup leaves no state file and no hold. The names of the holds contain the
-// fixture's task ID, as "7/".
+// released, and that Cleanup leaves no state file and no hold. Such a hold is a consumer of the
+// change feed, whose name contains the fixture's task ID, as "7/".
 func TestBackup_LogicalChainRestores(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 13, 2, func(f *fixture) {

@@ -124,9 +124,9 @@ func openOnDisk(b *testing.B) (db *database.DB, dir string, snapshot func(contex
 	}
 }
 
-// BenchmarkSnapshot compares a full snapshot of an idle database, including the read-back, with a
-// plain copy of its data file that is then synced. The metric "rate/copy" is the speed of the
-// snapshot as a fraction of the speed of that copy.
+// BenchmarkSnapshot compares a full snapshot of an idle database, which reads each file back after
+// storing it, with a plain copy of its data file that is then synced. The metric "rate/copy" is the
+// speed of the snapshot as a fraction of the speed of that copy.
 func BenchmarkSnapshot(b *testing.B) {
 	db, dir, snapshot := openOnDisk(b)
 	size := int64(db.StorageStats().UsedPages) * archive.PageBytes

@@ -28,8 +28,8 @@ func (r *Runner) databaseRecord() (*state.Database, bool) {
 	return r.opts.Cluster.State().Database(r.opts.DB.Name())
 }
 
-// lastClusterTx returns the index of the last cluster-wide transaction that the database has
-// applied. A copy of the database that is taken afterwards contains the documents of that
+// lastClusterTx returns the Raft log index of the last cluster-wide transaction that the database
+// has applied. A copy of the database that is taken afterwards contains the documents of that
 // transaction and of all earlier ones, so the cluster data of the same backup can omit those
 // transactions.
 func (r *Runner) lastClusterTx() (uint64, error) {
@@ -148,7 +148,7 @@ func (c *clusterCapture) close() {
 // target: a full file with all the data, followed by deltas, each of which has the changes since
 // the previous file.
 type clusterLog struct {
-	index uint64 // Raft log index of the last stored file
+	index uint64 // Raft log index of the cluster state in the last stored file
 	// summary of the last stored file, against which the next delta is computed; nil if the next
 	// file must be a full one
 	mark *clusterdata.Mark
@@ -179,9 +179,9 @@ func resumeClusterLog(log *archive.LogFolder) (c clusterLog) {
 	return c
 }
 
-// sendClusterData stores the current cluster data. It returns an error only if the target failed,
-// in which case the log must wait. Other problems do not hold up the log, and are left in
-// s.clusterErr.
+// sendClusterData stores the current cluster data in the target. It returns an error only if the
+// target failed, in which case no further file of the continuous log may be shipped until a retry
+// succeeds. Other problems do not delay the continuous log, and are left in s.clusterErr.
 func (s *shipper) sendClusterData(ctx context.Context) error {
 	if s.runner.opts.Cluster == nil {
 		return nil

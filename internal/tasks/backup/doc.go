@@ -11,18 +11,27 @@
 //   - A target is a place that stores the files, such as a folder or a bucket. If it supports
 //     object lock, it refuses to delete a file before a given time.
 //   - A snapshot is a backup that copies the pages of the database, and a logical backup exports
-//     its documents. The last file of either is the manifest, which lists the other files.
+//     its documents. The last file of either is the manifest, which lists the other files. A
+//     one-time backup belongs to no stored task, and builds on nothing.
+//   - A snapshot stores its pages in files called parts. It copies in rounds, each of which takes
+//     the pages that changed during the previous one. A draft records how far an unfinished
+//     snapshot has come, so that it can be resumed.
+//   - A targetUpload is one target's share of a whole backup, not the transfer of one file.
+//     Variables named up and uploads have this type. A spool buffers a file until it is uploaded.
 //   - Cluster data is what the cluster stores for the database: its record, compare-exchange values
 //     and identities.
 //   - A chain is a full backup and the incremental backups that build on it. A timeline is one
 //     unbroken history of the database's commits; a new one begins with a full backup.
-//   - The continuous log consists of the database's journal records, which are shipped (uploaded)
-//     as log files soon after they are committed. A restore replays them on top of a snapshot.
+//   - The continuous log, or just the log, consists of the database's journal records, which are
+//     shipped (uploaded) as log files soon after they are committed, by one shipper per target. A
+//     restore replays them on top of a snapshot.
 //   - A target's base backup is its newest backup in the timeline, if the chain is intact. The log
 //     and the next incremental backup build on it.
-//   - A gap is a period whose commits cannot be restored from a target. The safe point is the
-//     newest commit that can.
+//   - A restore point is a state of the database that can be restored from a target. A gap is a
+//     period whose commits cannot be restored from it. The safe point is the newest commit that
+//     can.
 //   - A hold makes the database retain journals or tombstones until they are backed up.
+//   - Retention deletes from a target the files that the task's retention rule no longer keeps.
 //   - A drill is a test restore.
 //
 // The targets are the source of truth. Every backup, and every start of log shipping, begins by

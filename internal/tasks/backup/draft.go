@@ -12,7 +12,7 @@ import (
 // be resumed. Its slices are only appended to or replaced, so a shallow copy does not change
 // afterwards.
 type draft struct {
-	Manifest archive.Manifest // lists the indexes that are completely copied
+	Manifest archive.Manifest // lists the database's indexes whose environments are completely copied
 	Copy     envCopy
 }
 
@@ -21,8 +21,8 @@ type draft struct {
 type envCopy struct {
 	Name string
 	ID   string
-	// the commit at which the parent backup began to copy this environment; 0 if all pages are
-	// copied
+	// Since is the commit at which the parent backup began to copy this environment, so only the
+	// pages written after it are needed. It is 0 if the copy includes every page.
 	Since  storage.TxID
 	Parts  []archive.Part
 	Ranges []pageRange // ascending; the last range ends at noEnd
@@ -45,9 +45,9 @@ const noEnd = storage.PageNo(math.MaxInt64)
 // allPagesSince returns a single range that selects every page written after p.
 func allPagesSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
 
-// remainingRanges returns the ranges that remain to be copied after an export of the commit
-// exportStart has copied the selected pages below nextPage. Those pages need to be copied again
-// only if they were written after exportStart.
+// remainingRanges returns the ranges that remain to be copied after a storage.Export, which began
+// at the commit exportStart, has copied the selected pages below nextPage. Those pages need to be
+// copied again only if they were written after exportStart.
 func remainingRanges(ranges []pageRange, exportStart storage.LogPoint, nextPage storage.PageNo) []pageRange {
 	for len(ranges) > 0 && ranges[0].End <= nextPage {
 		ranges = ranges[1:]

@@ -36,13 +36,14 @@ var (
 	// errLagging drops a target from the first pass of a backup, because it is slower than the
 	// others. The target then gets a second pass; see backupRun.backUp.
 	errLagging = errors.New("the target is slower than the others")
-	// errAllTargetsFailed stops a snapshot that has no target left. Each upload keeps its own
-	// error.
+	// errAllTargetsFailed stops a snapshot that has no target left. Each target's own error remains
+	// in its targetUpload.
 	errAllTargetsFailed = errors.New("all targets have failed")
 )
 
-// isBadUpload reports whether err means that the target holds different bytes under the name of an
-// upload. Files are never overwritten, so that name cannot be used again.
+// isBadUpload reports whether err means that the target has a file with the name of the one being
+// uploaded, but with different bytes. Files are never overwritten, so that name cannot be used
+// again.
 func isBadUpload(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// targetUpload is the state of one backup in one target. Only the backup's goroutine writes to it,
-// except for the results that the work function of a fanOut stores.
+// targetUpload is the state of one whole backup in one target, from the listing of the target to
+// the last file. The comments in this file call it an upload. Only the backup's goroutine writes to
+// it, except for the results that the work function of a fanOut stores.
 type targetUpload struct {
 	*destination
 	*targetListing
@@ -61,8 +62,8 @@ func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context
 // errLagging, unless their error shows that the target has stored wrong bytes (see isBadUpload).
 func (f *fanOut) wait(waitForSlow bool) {
 	for up, cancel := range f.cancels {
-		// A snapshot has several fanOuts in flight, one per file. If the target has failed in an
-		// earlier one since this one started, stop its upload here too.
+		// A snapshot has several fanOuts in flight, one per file. If a target has failed in an
+		// earlier fanOut since f started, cancel its work in f too.
 		if up.err != nil {
 			cancel(up.err)
 		}

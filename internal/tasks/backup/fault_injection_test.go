@@ -33,7 +33,7 @@ type faultInjector struct {
 	faultPercent        int
 	callsUntilCut       int // calls to the targets that remain before the power cut; negative means never
 	image               *crashImage
-	mayHaveCorruptFiles bool // Flip or Shorten was injected, so a target may have stored wrong bytes
+	mayHaveCorruptFiles bool // targettest.Flip or Shorten was injected, so a target may have stored wrong bytes
 }
 
 // crashImage is the node's disk and its targets after a power cut, and the status that the node had
@@ -46,8 +46,8 @@ type crashImage struct {
 
 // fault chooses the fault for a call to a target, and cuts the power first if that is due. It
 // injects a random one of fi.faults into faultPercent percent of the calls, with two exceptions:
-// Lose is injected only into uploads, and Flip and Shorten are injected into downloads only half as
-// often.
+// targettest.Lose (a call that silently has no effect) is injected only into uploads, and Flip and
+// Shorten (which corrupt the file) are injected into downloads only half as often.
 func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 	fi.mu.Lock()
 	defer fi.mu.Unlock()
@@ -113,6 +113,9 @@ func (fi *faultInjector) runUntilPowerCut() {
 	}
 }
 
+// step performs one random action: a backup, which may time out or fail; many changes followed by a
+// flush and a sync; or one change, sometimes of cluster data too, followed by a pause of up to 8
+// seconds.
 func (fi *faultInjector) step() {
 	switch fi.rng.IntN(7) {
 	case 0, 1:
@@ -199,7 +202,8 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 	span := points.Spans[fi.rng.IntN(len(points.Spans))]
 	request := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(fi.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
 	r, err := fi.tryRestore(target, request)
-	if isErrorType[*archive.DamagedError](err) && fi.mayHaveCorruptFiles { // a listing cannot detect corrupt content
+	// a listing cannot detect corrupt content
+	if isErrorType[*archive.DamagedError](err) && fi.mayHaveCorruptFiles {
 		return
 	}
 	if err != nil || r.point.Tx != request.Tx {
@@ -209,8 +213,8 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 }
 
 // Whatever faults the targets have, and whenever the power is cut, every point that Status reported
-// as safe must be restorable. ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and
-// SEED the first seed.
+// as safe must be restorable. Each seed is one random run with two power cuts.
+// ROOKERY_BACKUP_SCHEDULES sets the number of seeds, and SEED the first seed.
 func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
@@ -247,7 +251,7 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 		})
 	}
 	t.Log(coverage)
-	// The order of calls is not deterministic, so a small number of schedules may miss a case.
+	// The order of calls is not deterministic, so a small number of seeds may miss a situation.
 	if schedules < 300 || t.Failed() {
 		return
 	}
@@ -260,6 +264,9 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	}
 }
 
+// randomizeSettings chooses the task's configuration at random. Each limit is either large (a
+// HeldLogBytesMax of 0 is the default), or so small that the test reaches it, which causes gaps,
+// further base backups, or many parts.
 func (fi *faultInjector) randomizeSettings() {
 	fi.config.Continuous = fi.rng.IntN(3) > 0
 	fi.storage.HeldLogBytesMax = []int64{128 << 10, 0}[fi.rng.IntN(2)]

@@ -44,11 +44,13 @@ type fixture struct {
 
 	db     *database.DB
 	runner *Runner
-	stop   func()                         // stops the runner
-	states map[uint64]backuptest.Contents // recorded contents, by commit hash
+	stop   func()                         // stops and closes the runner, but leaves the database open
+	states map[uint64]backuptest.Contents // the database's contents as recordState saw them, by commit hash
 }
 
-// withFixture runs test with a fixture that has not been started yet.
+// withFixture runs test with a fixture that has targetCount in-memory targets and has not been
+// started yet. seed determines the random changes. The journals, parts and log files are small, so
+// that a little data fills several of each.
 func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -96,7 +98,8 @@ func (f *fixture) open() database.Options {
 	return o
 }
 
-// start opens the database if it is closed, and runs the task.
+// start opens the database if it is closed, and creates a Runner from f.config. For a continuous
+// task it also starts Ship; other tasks take a backup only when the test asks for one.
 func (f *fixture) start() {
 	f.t.Helper()
 	if f.db == nil {
@@ -125,6 +128,7 @@ func (f *fixture) start() {
 	synctest.Wait()
 }
 
+// shutDown stops the runner and closes the database.
 func (f *fixture) shutDown() {
 	f.t.Helper()
 	if f.stop(); f.db != nil {
@@ -162,6 +166,7 @@ func (f *fixture) change(n int) storage.LogPoint {
 	return f.recordState()
 }
 
+// wait advances the virtual time by d, and then waits until all other goroutines are blocked.
 func (f *fixture) wait(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
@@ -201,6 +206,9 @@ type restoredDB struct {
 	point storage.LogPoint
 }
 
+// tryRestore restores the requested point from a clone of target to a new disk, and opens the
+// result read-only. Unlike wantPoint, it returns an error instead of failing the test.
+// storagetest.Encryption returns the same key for every seed.
 func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r restoredDB, err error) {
 	f.t.Helper()
 	if r.path, err = plan.Find(f.catalog(target), request); err != nil {

@@ -10,7 +10,8 @@ const (
 	partPages     = 2048
 	filesInFlight = 2 // one file is read back while the next is written
 	// A snapshot runs another round, up to roundsMax, if more than tailBytesMax were journaled
-	// during the last one, because a restore has to replay that much log.
+	// during the last one. The journal records of the final round are the snapshot's tail, which a
+	// restore has to replay.
 	tailBytesMax = 64 << 20
 	roundsMax    = 5
 	// draftAgeMax is how long an interrupted snapshot can be resumed. It is well below the age at
@@ -28,11 +29,11 @@ const (
 const (
 	// pollEvery is how often the goroutines of Ship check for work.
 	pollEvery = time.Second
-	// barrierTimeout bounds how long a backup waits for the cluster's log, because a backup must
-	// also work without a quorum.
+	// barrierTimeout bounds how long a backup waits for this node to catch up with the Raft log
+	// (see Runner.awaitRaftLog), because a backup must also work without a quorum.
 	barrierTimeout = 2 * time.Second
-	// shipEvery is the interval between uploads. A commit must reach the target within 10 seconds,
-	// and this leaves more than half of that time for the upload.
+	// shipEvery is the interval at which a shipper uploads new commits. A commit must reach the
+	// target within 10 seconds, and this leaves more than half of that time for the upload.
 	shipEvery        = 4 * time.Second
 	logFileBytes     = 4 << 20         // bytes of records per log file; each target has one such file in memory
 	finalShipTimeout = 2 * time.Second // time allowed for shipping the last commits when the task stops
@@ -44,8 +45,9 @@ const (
 	// replayBytesMax limits the size of the log files since the last snapshot; beyond it, Ship
 	// takes another snapshot. This much log takes about two minutes to restore.
 	replayBytesMax = 2 << 30
-	// compareLogBytesMin is the log size below which the log serves as an incremental backup
-	// without a check whether the changed pages would be smaller. That check reads the data file.
+	// The shipped log can serve as an incremental backup, unless the changed pages would be
+	// smaller. That comparison reads the data file, so it is skipped while the log since the last
+	// backup is smaller than compareLogBytesMin.
 	compareLogBytesMin = 32 << 20
 	deltasMax          = 256 // consecutive deltas of cluster data; a restore fetches each one
 	// fullClusterDataEvery is the age after which a full file of cluster data replaces the next
@@ -69,8 +71,8 @@ const (
 	// lagMax is how long the targets that have received a file wait for one that has not. The slow
 	// target gets the remaining files in a second pass.
 	lagMax = 15 * time.Second
-	// stallMax is how long a call may go without transferring a byte. It is longer than the timeout
-	// of remote targets, which retry a stalled request.
+	// stallMax is how long a call to a target may go without transferring a byte. It is longer than
+	// the timeout of remote targets, which retry a stalled request.
 	stallMax = 2 * time.Minute
 	// abandonAfter is how long the watchdog waits for a canceled call. A hung remote file system
 	// ignores the context.
@@ -109,7 +111,7 @@ const (
 	drillEvery = 24 * time.Hour
 	// verifyWithin is the period within which Watch reads every stored file again.
 	verifyWithin = 30 * 24 * time.Hour
-	// sweepAfter is the age at which an unfinished upload is deleted from a target.
+	// sweepAfter is the age at which a partly uploaded file is deleted from a target.
 	sweepAfter = 24 * time.Hour
 	// gapsMax and damagedMax limit the gaps and the names of damaged files in the state of a
 	// target.

@@ -119,7 +119,7 @@ func (l *targetListing) analyze(damaged []string) {
 func inFolder(name, folder string) bool { return strings.HasPrefix(name, folder+"/") }
 
 // buildChain returns the backups from the full backup to b. It returns nil if one of them is
-// missing or has a fault.
+// missing, or has a file that is missing or of the wrong size (see archive.Backup.Faults).
 func buildChain(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*archive.Backup) {
 	for ; b != nil && len(b.Faults) == 0; b = byID[b.Parent] {
 		if chain = append(chain, b); b.Full() {
@@ -166,6 +166,9 @@ func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 // database's: the newest backup starts at a commit that is not in the database's history, or that
 // backup or the log ends after the database's last commit. It reads no log file, because their
 // names include their transaction IDs.
+//
+// mutation.KeepTimeline is a deliberate bug for mutation testing, and is never active in a normal
+// build.
 func (r *Runner) contradictsDatabase(listing *targetListing) bool {
 	last := r.env.LastCommit()
 	if mutation.Is(mutation.KeepTimeline) {

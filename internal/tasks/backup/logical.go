@@ -22,8 +22,9 @@ type logicalBackup struct {
 	cluster  *clusterCapture
 }
 
-// writeLogical writes one logical backup to a group of targets, and records errors in the uploads.
-// If an incremental backup turns out to be impossible, it writes a full one instead.
+// writeLogical writes one logical backup to a group of targets, and stores each target's error in
+// its targetUpload. If an incremental backup turns out to be impossible, it writes a full one
+// instead.
 func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
 	backup := &logicalBackup{backupRun: r, uploads: uploads, manifest: r.newManifest(uploads, timeline)}
 	err := backup.write(ctx)

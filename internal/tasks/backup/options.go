@@ -25,8 +25,9 @@ type Options struct {
 	Open    objstore.Opener
 
 	// DatabaseKey and Keys are set for an encrypted database. Snapshots store DatabaseKey wrapped
-	// with Config.Key. Keys returns the keys that encrypt the database's values in the cluster
-	// state. It is called for each use, because its result is not safe for concurrent use.
+	// with Config.Key. Keys returns the keys that encrypt the database's data in the cluster state,
+	// such as its compare-exchange values. It is called for each use, because its result is not
+	// safe for concurrent use.
 	DatabaseKey *secret.Sealed
 	Keys        func() *crypt.ExternalKeys
 
@@ -65,14 +66,15 @@ type Config struct {
 	// Incremental is set if incremental backups are scheduled. An incremental logical backup needs
 	// tombstones to record deletions, so a logical task then retains them until they are backed up.
 	Incremental    bool
-	ExcludeIndexes bool // snapshots contain only the definitions of indexes
+	ExcludeIndexes bool // snapshots omit the files of indexes, but still include their definitions
 	Compression    archive.Compression
 	Key            *archive.Key // nil means no encryption
 	AllowClearText bool         // allows backing up an encrypted database without Key
 
 	Destinations   []objstore.Destination
 	BytesPerSecond int64 // limit for all uploads together; 0 means no limit
-	Retention      plan.Rule
+	// Retention decides which backups and log files are kept in the targets.
+	Retention plan.Rule
 
 	// LockFor is how long the files of a restore point are protected from deletion, in targets with
 	// object lock. 0 means that files are not locked.

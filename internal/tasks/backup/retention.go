@@ -12,9 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// applyRetention applies the retention rule in a target whose backup succeeded. After a full
-// backup, it also deletes the target's unfinished uploads that are older than sweepAfter. Errors go
-// into the result or the log and do not fail the backup, so it always returns nil.
+// applyRetention runs retention in a target whose backup succeeded: it deletes the old backups and
+// log files that the retention rule (Config.Retention) no longer keeps. After a full backup, it
+// also deletes the target's incomplete file uploads that are older than sweepAfter. A one-time
+// backup (task ID 0) deletes nothing.
+//
+// Errors are stored in up.result or only logged, and do not fail the backup, so applyRetention
+// always returns nil.
 func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
 	if r.config.TaskID == 0 {
 		return nil
@@ -32,9 +36,12 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 }
 
 // removeExpired deletes the files that the retention rule no longer keeps. It spares the base
-// backup, the backup that last passed a drill, an unfinished snapshot, and backups that a restore
-// is reading, which are called pinned. It deletes nothing after a failed drill, unless the drill
-// only lacked disk space.
+// backup, the backup that last passed a drill, an unfinished snapshot, and pinned backups. A backup
+// is pinned while a restore is reading it. Before it deletes anything, removeExpired updates
+// targetState.LogSince, so that a later verification does not report the deleted log as missing.
+//
+// It deletes nothing after a failed drill, unless the drill only lacked disk space.
+// (mutation.RetainUnproven is a deliberate bug for mutation testing, which skips this check.)
 //
 // Finding the pinned backups involves other nodes, so removeExpired first plans without them, and
 // plans again with them only if there is something to delete.
@@ -87,9 +94,10 @@ func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 	return r.removeAll(ctx, up, expired.Remove, task.Pinned)
 }
 
-// removeAll carries out the removals. pinned lists the backups that were pinned when the removals
-// were planned, and which they therefore spare. Removing can take a long time, so removeAll stops
-// when a restore pins any other backup; the next run of retention continues.
+// removeAll carries out the removals, each of which is a group of files to delete. pinned lists the
+// backups that were pinned when the removals were planned, so no removal includes a file of those
+// backups. Removing can take a long time, so removeAll stops when a restore pins any other backup;
+// the next run of retention continues.
 func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// Retention must not delete copies of backups: users keep copies of a chain, and file servers show
-// their own snapshots as a subfolder.
+// Retention must not delete copies of backup files that it finds in the target. Users keep copies
+// of a chain, and some file servers show their file system snapshots in a subfolder.
 func TestRetention_LeavesCopiesAlone(t *testing.T) {
 	skipIfShort(t)
 	for _, copyName := range []func(string) string{

@@ -48,8 +48,9 @@ type Runner struct {
 	running *Progress
 }
 
-// New returns a Runner for a task. It loads the state that an earlier Runner saved, and contacts no
-// target. The caller must call Close.
+// New returns a Runner for a task. It loads the state that an earlier Runner saved, deletes the
+// temporary files that a crash left behind, and releases the holds on journals that the task no
+// longer needs. It contacts no target. The caller must call Close.
 func New(opts Options, config Config) *Runner {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -76,8 +77,10 @@ func New(opts Options, config Config) *Runner {
 	return r
 }
 
-// isObsoleteHold reports whether a hold belongs to this task but is no longer needed, because the
-// task's definition has changed. inUse is true if the task still uses this kind of hold.
+// isObsoleteHold reports whether the named hold belongs to this task but is no longer needed,
+// because the task's definition has changed. There are two kinds of holds: on journals and on
+// tombstones. kindInUse is true if the task still uses the kind of this hold; the hold is then
+// obsolete only if its target was removed from the task.
 func (r *Runner) isObsoleteHold(hold string, inUse bool) bool {
 	task, ok := parseTaskID(hold)
 	return ok && task == r.config.TaskID && !(inUse && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.holdName == hold }))
@@ -111,8 +114,8 @@ func (r *Runner) Cleanup() {
 }
 
 // Sweep releases the holds and deletes the state files of all backup tasks of a database, except
-// for the tasks for which keep returns true. Unlike objstore.Target.Sweep, it does not touch any
-// target.
+// for the tasks for which keep returns true. dir is the database's directory in fsys. Unlike
+// objstore.Target.Sweep, it does not touch any target.
 func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep func(task uint64) bool) error {
 	unwanted := func(name string) bool {
 		task, ok := parseTaskID(name)
@@ -184,7 +187,10 @@ func (r *Runner) checkConfig() error {
 }
 
 // keepUntil returns the end of the object lock for a chain that starts now, or for a log file
-// written now. It is later than now+LockFor, because later restore points need these files too.
+// written now. It returns the zero time if the task does not lock files.
+//
+// Every restore point up to the next full backup needs these files too, and each must be protected
+// for LockFor. The lock therefore lasts FullEvery and lockSlack longer than LockFor.
 func (r *Runner) keepUntil(now time.Time) time.Time {
 	if r.config.LockFor == 0 {
 		return time.Time{}

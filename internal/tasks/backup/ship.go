@@ -45,9 +45,13 @@ func (r *Runner) Ship(ctx context.Context) error {
 	return nil
 }
 
-// refreshLogStatus keeps the status current while a shipper is blocked on its target. It advances
-// SafeAt for an idle database. For a target that lags, it tries to read the first held record, to
-// find out whether the database has discarded the held journals.
+// refreshLogStatus keeps the status current even while a shipper is blocked on its target. If a
+// target already has the database's last commit, it advances targetState.SafeAt to the current
+// time.
+//
+// The database may discard held journals, and a blocked shipper would not notice. So for a target
+// whose SafeAt is more than two shipping intervals old, refreshLogStatus tries to read the first
+// held record, and records a gap if the journals are gone.
 func (r *Runner) refreshLogStatus() {
 	now := r.opts.Now()
 	last := r.env.LastCommit()
@@ -117,6 +121,8 @@ func (r *Runner) targetsNeedingBackup() (list []*destination) {
 	return list
 }
 
+// backUpForLog takes one backup for the targets whose log needs a new base backup. It returns an
+// empty Result if no target needs one any longer.
 func (r *Runner) backUpForLog(ctx context.Context) (Result, error) {
 	done, err := r.acquireRun(ctx)
 	if err != nil {
@@ -189,6 +195,10 @@ func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time)
 
 // logSuffices reports whether the shipped log can serve as the incremental backup. After scattered
 // writes the log is far smaller than the changed pages, and it is already in the target.
+//
+// The log does not suffice if shipping is not healthy, if the log would take too long to replay, if
+// retention requires a snapshot (see below), or if the log is large and the changed pages are
+// smaller.
 func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	r.mu.Lock()
 	s := up.shipper
@@ -209,10 +219,11 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	return up.log.bytes < r.tuning.compareLogBytesMin || !r.pagesAreSmaller(ctx, up)
 }
 
-// pagesAreSmaller reports whether the changed pages are smaller than the shipped log, assuming that
-// they compress like the pages of the full backup. It computes how many pages would be as large as
-// the log, and reads changed pages until it has found that many. After a read error it returns
-// true, so that the snapshot reports the error.
+// pagesAreSmaller reports whether the pages that have changed since the parent backup are smaller
+// than the shipped log, assuming that they compress like the pages of the full backup. It computes
+// how many pages would be as large as the log, and reads changed pages until it has found that
+// many. packedBytes starts at 1 to avoid a division by zero. After a read error it returns true, so
+// that the snapshot reports the error.
 func (r *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
 	packedBytes, pages := 1.0, 0.0
 	for _, p := range up.chain[0].Documents.Parts {

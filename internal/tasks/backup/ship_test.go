@@ -152,6 +152,9 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 	}
 }
 
+// During an outage of the target, the test writes more than HeldLogBytesMax, so that the database
+// discards journals that were not shipped. Once the target is back, an incremental backup must
+// close the resulting gap.
 func TestShip_ReportsAndClosesAGap(t *testing.T) {
 	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
@@ -228,6 +231,8 @@ func TestShip_DetectsLostFiles(t *testing.T) {
 	}
 }
 
+// Each disruption must start a new timeline, and leave the old one restorable. older is a copy of
+// the node's disk from before the last commits that were shipped.
 func TestShip_StartsNewTimeline(t *testing.T) {
 	skipIfShort(t)
 	for name, disrupt := range map[string]func(f *fixture, older *memfs.FS){
@@ -273,6 +278,8 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 	}
 }
 
+// The test sets compareLogBytesMin to 1, so that even a small log is compared with the changed
+// pages; see backupRun.logSuffices.
 func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 6, 1, func(f *fixture) {

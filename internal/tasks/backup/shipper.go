@@ -23,9 +23,17 @@ const (
 	reasonJournalsGone = "the node could not keep its journals until they were shipped"
 )
 
-// shipper ships the log to one target. It never waits for a backup: after a gap it continues from
-// the newest commit, and the log becomes restorable again once a snapshot ends at or after that
-// commit.
+// shipper ships the log to one target. It works in steps, normally one every shipEvery. A step has
+// three parts:
+//
+//   - If necessary, it connects: it lists the target to find where the target's log ends, and takes
+//     a hold on the journals from there.
+//   - It uploads the new commits and cluster data.
+//   - From time to time it audits the target: it lists the target again, to check that no uploaded
+//     file has disappeared.
+//
+// A shipper never waits for a backup: after a gap it continues from the newest commit, and the log
+// becomes restorable again once a snapshot ends at or after that commit.
 type shipper struct {
 	runner *Runner
 	dest   *destination
@@ -43,23 +51,27 @@ type shipper struct {
 	clusterErr error // the error that kept the current step from storing cluster data
 	afterGap   bool  // the next log file follows a gap: no log file in the target ends at s.position
 	lastStep   time.Time
-	lastAudit  time.Time    // the next audit is due auditEvery after this time
-	auditedTx  storage.TxID // s.position.Tx at the last audit; even a stale listing must show the log up to here
+	lastAudit  time.Time // the next audit is due auditEvery after this time
+	// auditedTx is s.position.Tx at the last audit. A listing may omit files that were only just
+	// uploaded, but the files up to this commit are old enough that the next audit must find them.
+	auditedTx storage.TxID
 
 	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
 	// dropHold, when damage is recorded, and when a backup completes.
-	timeline        *archive.Timeline
-	hold            *storage.LogHold // nil until the target has been listed
-	contiguousAfter storage.TxID     // the target has every commit in (contiguousAfter, position]
+	timeline *archive.Timeline
+	// the hold on the journals that are not shipped yet; nil until the target has been listed
+	hold            *storage.LogHold
+	contiguousAfter storage.TxID // the target has every commit in (contiguousAfter, position]
 	// position is the commit after which shipping continues: the last one that was shipped or given
 	// up as part of a gap.
 	position          storage.LogPoint
 	shippedUntil      time.Time // every commit made before this time has been shipped, or is in a gap
 	logBytes          int64     // size of the log since the base backup
 	snapshotRequested bool      // a snapshot is needed although the log is restorable
-	failure           *Failure
+	// failure is set if the last step failed.
+	failure *Failure
 
-	clusterIndex        uint64       // Raft log index of the last cluster data that this shipper stored
+	clusterIndex        uint64       // archive.ClusterFile.Index of the last cluster data that this shipper stored
 	auditRequested      bool         // damage was found, so an audit is due
 	verifiedTx          storage.TxID // s.position.Tx when the last verification began
 	damagedClusterFiles []string     // damaged files of cluster data for which a snapshot was already requested
@@ -69,7 +81,8 @@ type shipper struct {
 type packedLog struct {
 	archive.LogFile
 	bytes []byte
-	last  storage.LogPoint
+	// last is the commit of the file's last record, whose transaction ID is LogFile.Last.
+	last storage.LogPoint
 }
 
 func newShipper(r *Runner, d *destination) *shipper {
@@ -179,12 +192,13 @@ func (s *shipper) step(ctx context.Context) error {
 	return err
 }
 
-// ship performs one cycle of log shipping: it connects if necessary, sends new commits, and audits
-// the target if that is due.
+// ship does the work of one step: it connects if necessary, sends new commits, and audits the
+// target if that is due.
 //
-// If a problem with a file has set s.auditRequested, the audit is due at once, and expects at least
-// the log that the last verification expected. The next file of cluster data is then a full one,
-// because the damaged file may be one on which the deltas build.
+// If a problem with a file has set s.auditRequested, the audit is due at once. That audit must find
+// the log at least up to s.verifiedTx, so that it also notices a log file that the last
+// verification found missing. The next file of cluster data is then a full one and not a delta (see
+// clusterLog), because the damaged file may be one on which the deltas build.
 func (s *shipper) ship(ctx context.Context) error {
 	hold, err := s.ensureConnected(ctx)
 	if err != nil {
@@ -244,8 +258,10 @@ func (s *shipper) ensureConnected(ctx context.Context) (*storage.LogHold, error)
 	}
 }
 
-// connect finds the end of the target's log, and holds the database's journals from there. If those
-// journals are gone, it continues from the best point that is still available.
+// connect finds the end of the target's log, and takes a hold on the database's journals from
+// there. If those journals are gone, it continues from the end of the base backup if that is
+// possible and not earlier, and otherwise from the last commit. If the target has commits that are
+// not in the database's history, connect sets diverged and leaves the shipper unconnected.
 func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
 	r := s.runner
 	listing, err := r.listTarget(ctx, s.dest, timeline)
@@ -259,8 +275,8 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if err != nil {
 		return false, err
 	}
-	// Ignore a bad upload of the timeline file: the log can be restored without that file, and a
-	// damaged file cannot be replaced.
+	// Ignore it if the target has stored the timeline file with wrong bytes: the log can be
+	// restored without that file, and a damaged file cannot be replaced.
 	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
@@ -302,12 +318,14 @@ func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.Tx
 	}
 }
 
-// resumeAt records that shipping continues after resumePoint. end is the last commit in the
-// target's newest intact log file, or zero.
+// resumeAt records that shipping continues after resumePoint. intactEnd is the last commit in the
+// target's newest intact log file, or zero. It is before the end of the target's log
+// (listing.log.end) if the last log file is damaged.
 //
 // If resumePoint is the end of the target's log, the log continues unbroken. If it is later than
 // the end of that log or, without a log, than the end of the base backup, the commits in between
-// are a gap. resumeAt records that gap, or else the last gap that the listing shows.
+// are a gap. resumeAt records that gap, or else the last gap that the listing shows. It records no
+// gap if the target has no base backup, or if a new timeline has begun since the listing.
 func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
@@ -437,7 +455,9 @@ func (s *shipper) packAndSendRecords(ctx context.Context, hold *storage.LogHold)
 }
 
 // sendPendingLogFile uploads the pending log file, if any, and advances the hold past its records.
-// If the target corrupts the file, its records become a gap.
+// If the target corrupts the file, its records become a gap. After any other error, the file stays
+// pending. (mutation.ShipUnconfirmed is a deliberate bug for mutation testing, which ignores that
+// error.)
 func (s *shipper) sendPendingLogFile(ctx context.Context, hold *storage.LogHold) error {
 	r, pending := s.runner, s.pending
 	if pending == nil {
@@ -455,7 +475,9 @@ func (s *shipper) sendPendingLogFile(ctx context.Context, hold *storage.LogHold)
 	badUpload := isBadUpload(err)
 	if badUpload {
 		r.recordDamage(s.dest, pending.Name)
-		err = r.writeState() // Persist the damage now, because after a restart only the last file is read again.
+		// Persist the damage before shipping continues. After a restart the shipper reads only the
+		// last log file, so it would not discover again that an earlier one is damaged.
+		err = r.writeState()
 	}
 	if err != nil && !mutation.Is(mutation.ShipUnconfirmed) {
 		return err

@@ -16,14 +16,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// snapshot is one snapshot backup in progress. Its files are packed once for all its targets.
+// snapshot is one snapshot backup in progress. It copies pages into files called parts, and packs
+// (compresses and encrypts) each file once for all its targets. What it has stored so far is
+// recorded in a draft, from which an interrupted snapshot is resumed.
 type snapshot struct {
 	*backupRun
+	// uploads has one entry for each target, with the state of the whole backup in that target.
 	uploads []*targetUpload
 	parent  *archive.Backup
-	draft   draft // the progress as it will be once all uploads in flight have finished
+	draft   draft // the draft as it will be once all files in flight are stored
 	pacer   pacer
 
+	// inFlight lists the files that are being uploaded, oldest first.
 	inFlight []inFlightFile
 	// writers are used in rotation, because a part stays in its writer's buffer until it is
 	// uploaded.
@@ -33,15 +37,15 @@ type snapshot struct {
 	cluster   *clusterCapture
 }
 
-// inFlightFile is a file that is being uploaded, with the draft that describes the progress once
-// the upload has succeeded.
+// inFlightFile is a file that is being uploaded to all targets, with the draft to record for each
+// target that has stored it.
 type inFlightFile struct {
 	*fanOut
 	draft draft
 }
 
 // writeSnapshot writes one snapshot to a group of targets, resuming their draft if they have one.
-// It records errors in the uploads.
+// It stores each target's error in its targetUpload.
 func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
 	s := &snapshot{backupRun: r, uploads: uploads, parent: uploads[0].parent, pacer: pacer{env: r.env}, lastSave: time.Now()}
 	if d := uploads[0].draft; d != nil {
@@ -62,19 +66,22 @@ func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, up := range uploads {
-		if isBadUpload(up.err) { // resuming would use the same file name again
+		// a resumed snapshot would reuse the name of the damaged file, which cannot be overwritten
+		if isBadUpload(up.err) {
 			up.state.Draft = nil
 		}
 	}
 }
 
 // write performs the steps of a snapshot: it copies the indexes and the documents, uploads the
-// cluster data, and stores the manifest last.
+// cluster data, and stores the manifest last, once all other files are stored.
+// (mutation.ManifestEarly is a deliberate bug for mutation testing, which does not wait for them.)
 //
-// The endHook makes the cluster data match the last commit of the documents. Before that commit is
-// determined, it holds the cluster-wide transactions, and notes the last one that the database has
-// applied. Afterwards it captures the cluster data, including any later transactions, and releases
-// the hold.
+// The endHook that write passes to copyEnvironment makes the cluster data match the last commit in
+// the copy of the documents. Before that commit is determined, the hook keeps the cluster from
+// discarding cluster-wide transactions (which does not pause them), and notes the last one that the
+// database has applied. Afterwards it captures the cluster data, including any later transactions,
+// and lets the cluster discard them again.
 func (s *snapshot) write(ctx context.Context) error {
 	if err := s.copyIndexes(ctx); err != nil { // indexes first: an index must not be ahead of its documents
 		return err
@@ -83,7 +90,7 @@ func (s *snapshot) write(ctx context.Context) error {
 	release := func() {}
 	defer func() { release() }()
 	documents, err := s.copyEnvironment(ctx, "", s.env, func() (afterEnd func() error, err error) {
-		release() // release the cluster-wide transactions that an earlier round held
+		release() // an earlier round may still be keeping the cluster from discarding transactions
 		release = s.holdTransactions()
 		endTime = s.opts.Now()
 		lastClusterTx, err := s.lastClusterTx()
@@ -120,10 +127,10 @@ func (s *snapshot) write(ctx context.Context) error {
 	return nil
 }
 
-// copyIndexes copies the indexes that the draft does not have yet; these are all environments of
-// the database but the first, which holds the documents. It drops from a resumed draft the copies
-// of indexes that have since been deleted or rebuilt. It skips an index that cannot be read, which
-// a restore then rebuilds.
+// copyIndexes copies the indexes that the draft does not have yet. The first storage environment of
+// the database contains the documents, and each of the others is an index. copyIndexes drops from a
+// resumed draft the copies of indexes that have since been deleted or rebuilt. It skips an index
+// that cannot be read, which a restore then rebuilds.
 func (s *snapshot) copyIndexes(ctx context.Context) error {
 	var indexes []database.Environment
 	if !s.config.ExcludeIndexes {
@@ -136,8 +143,8 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 		})
 	})
 	if s.draft.Copy.canResume("", s.env) {
-		// The copy of the documents has already begun. The draft has only one envCopy, so copying
-		// an index now would discard the progress of the documents.
+		// The copy of the documents has already begun. The draft tracks only one unfinished copy
+		// (draft.Copy), so copying an index now would discard the progress of the documents.
 		return nil
 	}
 	for _, index := range indexes {
@@ -165,8 +172,9 @@ func descendsFrom(env *storage.Env, e *archive.Environment) bool {
 	return e.Identity == env.Identity() && env.DescendsFrom(e.Start)
 }
 
-// parentStart returns the start of the parent backup's copy of an environment if an incremental
-// backup can build on it, and zero otherwise.
+// parentStart returns the commit at which the parent backup's copy of an environment started, if an
+// incremental backup can build on that copy. Otherwise it returns zero, and all pages must be
+// copied.
 func (s *snapshot) parentStart(name string, env *storage.Env) storage.LogPoint {
 	if s.parent != nil {
 		for _, e := range append([]archive.Environment{*s.parent.Documents}, s.parent.Indexes...) {
@@ -201,8 +209,9 @@ func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storag
 	}
 }
 
-// copyRound runs one round of copyEnvironment. done is false if too much was journaled during the
-// round, so that another round is needed.
+// copyRound runs one round of copyEnvironment. It reads the pages through a storage.Export, which
+// has nothing to do with the export of a logical backup. done is false if too much was journaled
+// during the round, so that another round is needed.
 func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, beforeEnd endHook) (copied archive.Environment, done bool, err error) {
 	export, err := env.Export()
 	if err != nil {
@@ -231,8 +240,10 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, b
 	return copied, err == nil, err
 }
 
-// copyPages makes one pass over the data file, and uploads the pages that the draft's ranges
-// select.
+// copyPages makes one pass over the data file, and uploads the pages that the draft's ranges (see
+// pageRange) select. It reports progress about once per MiB. (mutation.ResumeWithoutRecopy is a
+// deliberate bug for mutation testing, which skips the ranges that an interrupted snapshot had
+// already passed.)
 func (s *snapshot) copyPages(ctx context.Context, export *storage.Export) error {
 	progress := &s.draft.Copy
 	ranges, buf := progress.Ranges, make([]byte, archive.FrameBytes)
@@ -281,8 +292,8 @@ func (s *snapshot) partWriter() *archive.PartWriter {
 	return *w
 }
 
-// sendPart uploads the packed pages, if there are any. remaining describes the pages that are still
-// to be copied after them.
+// sendPart finishes the part that is being filled and starts to upload it, unless it is empty.
+// remaining describes the pages that are still to be copied after that part.
 func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
 	progress := &s.draft.Copy
 	if progress.Ranges = remaining; s.partWriter().Pages() == 0 {
@@ -357,8 +368,8 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 	return nil
 }
 
-// awaitUploads waits for the oldest files in flight until at most inFlightMax files are left, and
-// records the progress in each target's draft.
+// awaitFiles waits for the oldest files in flight until at most inFlightMax files are left. After
+// each file, it updates the draft of every target that has not failed.
 func (s *snapshot) awaitUploads(inFlightMax int) {
 	for len(s.inFlight) > inFlightMax {
 		f := s.inFlight[0]

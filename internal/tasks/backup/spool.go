@@ -10,8 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// spool buffers a file until every target has received it: in memory while it is small, then in a
-// temporary file. It receives the bytes as they are stored, so they are encrypted if the backup is.
+// spool buffers a file of unknown size (the export of a logical backup, or cluster data) until
+// every target has received it: in memory while it is small, then in a temporary file. It contains
+// exactly the bytes that the targets will store, so the temporary file is encrypted if the backup
+// is.
 type spool struct {
 	runner *Runner
 	buf    []byte

@@ -9,7 +9,9 @@ import (
 // Stage is the current phase of a backup.
 type Stage string
 
-// The stages, in order.
+// The stages, in order. A snapshot uploads its pages already in StageIndexes and StageDocuments,
+// which leaves only the last files for StageUploading. A logical backup exports the database in
+// StageDocuments, and uploads everything in StageUploading.
 const (
 	StagePreparing Stage = "Preparing"
 	StageIndexes   Stage = "Indexes"
@@ -61,7 +63,7 @@ type TargetResult struct {
 	// the first reportedNamesMax deletions that the target refused, each with its reason
 	Refused      []string `json:",omitempty"`
 	RefusedCount int      // number of files that remain because of refused deletions
-	// explain why files were kept that the retention rule might have deleted
+	// RetentionNotes explain why files were kept that the retention rule might have deleted.
 	RetentionNotes []string `json:",omitempty"`
 	RetentionError string   `json:",omitempty"` // why retention failed; this does not fail the backup
 }
@@ -149,6 +151,6 @@ type Verification struct {
 	Files    int
 	Bytes    int64
 	Damaged  []string `json:",omitempty"` // names of damaged or missing files, at most reportedNamesMax per target
-	Warnings []string `json:",omitempty"` // describe what could not be verified
+	Warnings []string `json:",omitempty"` // descriptions of what could not be verified
 	Error    string   `json:",omitempty"` // empty if all files that were read are intact
 }

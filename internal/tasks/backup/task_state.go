@@ -44,7 +44,8 @@ type targetState struct {
 	// Manifest is the name of the newest backup's manifest. No other file refers to that manifest,
 	// so only this field lets Verify notice its loss.
 	Manifest string `json:",omitempty"`
-	Draft    *draft `json:",omitempty"`
+	// Draft describes the stored files of an unfinished snapshot, or is nil if there is none.
+	Draft *draft `json:",omitempty"`
 
 	// the safe point: the newest commit of the timeline that can be restored from the target
 	Safe   storage.LogPoint `json:",omitzero"`
@@ -59,8 +60,9 @@ type targetState struct {
 	// Drills is the number of drills so far. It is passed to the next drill as
 	// verify.DrillOptions.Round, so that successive drills of a large database sample different
 	// data.
-	Drills           int           `json:",omitempty"`
-	Undrilled        bool          `json:",omitempty"` // no drill has finished since the last full backup
+	Drills    int  `json:",omitempty"`
+	Undrilled bool `json:",omitempty"` // no drill has finished since the last full backup
+	// LastProven is when a drill last compared restored data with the database and found it equal.
 	LastProven       time.Time     `json:",omitzero"`
 	Proven           archive.ID    `json:",omitempty"` // the backup that the drill at LastProven restored
 	LastVerification *Verification `json:",omitempty"`
@@ -69,7 +71,8 @@ type targetState struct {
 	LogSince time.Time `json:",omitzero"`
 	// StoredBytes is the total size of the task's files at the last verification.
 	StoredBytes int64 `json:",omitempty"`
-	// VerifiedUpTo is the cursor from which the next verification with a budget continues.
+	// VerifiedUpTo is the cursor from which the next verification continues if it may read only a
+	// limited number of bytes; see Runner.Verify.
 	VerifiedUpTo string `json:",omitempty"`
 }
 
@@ -129,6 +132,8 @@ func (r *Runner) saveState() {
 	}
 }
 
+// writeState writes the state file durably. It writes nothing for a one-time backup, after Cleanup,
+// or before the first timeline has begun.
 func (r *Runner) writeState() error {
 	r.saveMu.Lock()
 	defer r.saveMu.Unlock()

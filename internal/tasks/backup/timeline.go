@@ -32,8 +32,9 @@ func (r *Runner) currentTimeline() *archive.Timeline {
 // already replaced old, it returns that goroutine's timeline. No file name of the old timeline is
 // reused.
 //
-// Each target loses its draft, its safe point and its base backup, so its next backup is a full
-// one. For a continuous task, the time until that backup is recorded as a gap.
+// Each target loses its unfinished snapshot (the draft), its safe point and its base backup, so its
+// next backup is a full one. For a continuous task, the time until that backup is recorded as a
+// gap.
 func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Timeline {
 	tl := &archive.Timeline{
 		Owner: r.owner, Database: r.opts.DB.Name(), Node: r.opts.NodeTag, ReplicaID: r.opts.DB.ID(), Identity: r.env.Identity(),

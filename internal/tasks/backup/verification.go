@@ -33,8 +33,9 @@ func (r *Runner) Drill(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// drill runs a restore drill for one target and records the outcome. The caller holds runMu, so
-// that retention cannot delete files during the drill.
+// drill runs a restore drill for one target and records the outcome. request selects the restore
+// point; an empty one selects the newest. The caller holds runMu, so that retention cannot delete
+// files during the drill.
 func (r *Runner) drill(ctx context.Context, d *destination, request plan.Request) error {
 	r.mu.Lock()
 	round := d.state.Drills
@@ -103,6 +104,8 @@ func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, e
 	return total, err
 }
 
+// verifyTarget does the work of Verify for one target, and records the outcome and any damaged
+// files in the target's state.
 func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) (Verification, error) {
 	opts := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
 	r.mu.Lock()
@@ -177,8 +180,8 @@ func (r *Runner) expectedFiles(d *destination) verify.Expect {
 	return expect
 }
 
-// logSince returns the time before which retention deletes the log of retained chains, or zero if
-// it keeps that log.
+// logSince returns the start of the period for which retention keeps the log: older log files may
+// be deleted even if their chain is kept. It returns zero if the log is kept as long as its chain.
 func (r *Runner) logSince() time.Time {
 	if r.config.Retention.PointInTimeFor == 0 {
 		return time.Time{}

@@ -17,8 +17,10 @@ import (
 )
 
 // The test writes three chains: the first passes its drill, the second has no drill, and the third
-// fails its drill, because its parts become unreadable once its manifest is stored. Retention must
-// then delete nothing until another drill passes.
+// fails its drill, because its parts become unreadable once its manifest (the file whose name ends
+// with "-snapshot") is stored. Retention must then delete nothing until another drill passes.
+//
+// Here and below, partPages is raised so that a snapshot has few files.
 func TestRetention_WaitsForPassingDrill(t *testing.T) {
 	withFixture(t, 1, 1, func(f *fixture) {
 		f.config.Retention, f.config.Drill = plan.Rule{MinimumChains: 1}, true
@@ -104,6 +106,9 @@ func TestRetention_RemovesOnlyOwnFilesWhenSafe(t *testing.T) {
 	})
 }
 
+// The test damages the second of two full backups in the first target only: a part of a snapshot,
+// or the export of a logical backup, whose name ends with "-full-backup". Retention must not count
+// the damaged chain among the two that it keeps.
 func TestVerify_DamageForcesFullBackup(t *testing.T) {
 	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
@@ -187,6 +192,9 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 	}
 }
 
+// Retention first deletes old log files. Verify must not report them, even after the rule has been
+// changed to keep all of the log (PointInTimeFor is 0). The test then removes files that are still
+// needed, one at a time, and Verify must report each.
 func TestVerify_ReportsLostFilesButNotOnesDeletedByRetention(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 5, 1, func(f *fixture) {

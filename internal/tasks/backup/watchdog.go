@@ -92,7 +92,8 @@ func (t *watchdogTarget) runCall(ctx context.Context, call func(context.Context,
 	return err
 }
 
-// Put stores a file. Each read of c counts as progress, and c is not read after Put returns.
+// Put stores a file. Each read of c restarts the watchdog's timer, and c is not read after Put
+// returns.
 func (t *watchdogTarget) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
 	lease := &readLease{}
 	defer lease.end()

@@ -111,8 +111,9 @@ func (c String) JSON() json.RawMessage {
 }
 
 // Validate returns an error of kind fault.Invalid if c must not be stored, because a required
-// setting is missing or malformed. It accepts a string for an SQL provider that this server cannot
-// connect to, since clients may store such strings; Driver rejects them.
+// setting is missing or malformed. It accepts a connection string for an SQL provider that this
+// server cannot connect to, since clients may store such strings. String.Driver returns an error
+// for them.
 func (c String) Validate() error {
 	if strings.TrimSpace(c.Name) == "" {
 		return Invalidf("it has no Name")
@@ -158,8 +159,9 @@ func (s RavenSettings) validate() error {
 	return nil
 }
 
-// validate checks the syntax of ConnectionString only if it should be ADO.NET. It does not check
-// the string of an unknown provider, a URL, or a string that Split has masked entirely.
+// validate checks that ConnectionString and FactoryName are set, and that ConnectionString has the
+// ADO.NET syntax. It skips the syntax check if the provider is unknown, if the string is a URL, or
+// if Split has masked the whole string.
 func (s SQLSettings) validate() error {
 	switch {
 	case strings.TrimSpace(s.ConnectionString) == "":

@@ -35,7 +35,9 @@ func (c String) UsesNodeCertificate() bool {
 }
 
 // Privileges returns the resources of the node that c uses: folders, files, sockets, programs,
-// secrets or its certificate. c must include its secrets.
+// secrets or its certificate. c must include its secrets. The Kafka options that refer to a file or
+// a program are recognized by a part of their name, as in ssl.key.location, sasl.kerberos.keytab,
+// plugin.library.paths and sasl.kerberos.kinit.cmd.
 //
 // The node's certificate is not listed for a string of type Raven without credentials, although
 // UsesNodeCertificate is true for it. Such a string is also useful without that certificate,

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Secrets holds the secrets of a connection string, exactly as written in it, keyed by property
-// name.
+// Secrets holds the secrets of a connection string, exactly as written in it. The key is the path
+// of the property that holds the secret, such as "Authentication.Basic.Password" or
+// "ConnectionString.pwd".
 type Secrets = map[string]string
 
 // A secretMapper returns the replacement for a secret.
@@ -50,10 +51,10 @@ func isMask(value string) bool {
 	return value == redact.Mask || value == `"`+redact.Mask+`"` || value == "'"+redact.Mask+"'"
 }
 
-// WithSecretsOf returns c with each redact.Mask replaced by the stored secret. It is for a string
-// that a client has read, changed and sent back. old and secrets are the stored string, as Split
-// returns it. A secret is restored only for the same server and account, so that a user who may
-// edit a string cannot send its password elsewhere.
+// WithSecretsOf returns c with each redact.Mask replaced by the stored secret. It is for a
+// connection string that a client has read, changed and sent back. The arguments are the two
+// results of Split for the stored connection string. A secret is restored only for the same server
+// and account, so that a user with permission to edit a string cannot send its password elsewhere.
 func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err error) {
 	if c.Type == Olap {
 		old = old.mapSecrets(func(property, _ string) string { return secrets[property] })
@@ -137,8 +138,10 @@ func containsAnyFold(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// mapSecrets returns a copy in which each non-empty secret is replaced by the result of replace.
-// Each secret gets a unique property name.
+// mapSecrets returns a copy of c in which each non-empty secret is replaced by the result of
+// replace. In a string that Split has masked, it finds the masks in the same places, and passes
+// them to replace. Each secret gets a unique property name: a repeated name gets a suffix such as "
+// (2)".
 func (c String) mapSecrets(replace secretMapper) String {
 	seen := map[string]int{}
 	visit := func(property, value string) string {
@@ -222,6 +225,9 @@ func (s ElasticSettings) mapSecrets(replace secretMapper) ElasticSettings {
 	return s
 }
 
+// mapSecrets is like String.mapSecrets for the settings of a broker. A Kafka option is a secret if
+// its name suggests one, or if its value contains a private key. Once masked, the second kind can
+// be recognized only by the mask, so an option whose value is redact.Mask counts as a secret too.
 func (s QueueSettings) mapSecrets(replace secretMapper) QueueSettings {
 	if s.RabbitMQ != nil {
 		s.RabbitMQ = &RabbitMQSettings{

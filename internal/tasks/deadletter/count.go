@@ -33,6 +33,8 @@ type Counter struct {
 	cached cachedCounts
 }
 
+// cachedCounts holds the counts of a list. They were correct when the last etag of the database was
+// etag.
 type cachedCounts struct {
 	list   List
 	etag   int64

@@ -20,11 +20,12 @@ const Collection = docstore.FailedDeliveriesCollection
 type Entry struct {
 	ID           string // document ID
 	ChangeVector string // change vector of the version that failed
-	// the entry is for the revision with ChangeVector, not for the document, so a document can have
-	// several entries
+	// Revision is set if the entry is about the revision that has ChangeVector, rather than about
+	// the document. A document can have several such entries.
 	Revision bool
 	Deleted  bool // the failed change is a deletion, whose tombstone may be purged before the entry
-	// a subscription delivers documents with the same key in order; UTF-8, empty if there is none
+	// OrderingKey is the document's ordering key in UTF-8, or empty if it has none. A subscription
+	// delivers documents with the same ordering key in order.
 	OrderingKey string
 	Tries       int    // number of failed deliveries
 	Error       string // error of the last delivery
@@ -34,7 +35,7 @@ type Entry struct {
 
 	// These fields are for tasks that run scripts.
 	Script string // name of the script that failed; each script has its own entries
-	Step   string // the step that failed, as the task names it
+	Step   string // the stage of processing that failed, such as Transform or Load in ETL
 	Line   int    // line in the script; 0 if the error has no line
 	Input  string // the script's input, in UTF-8; the task limits its size
 	// Origin is other data, in UTF-8, that the task needs for a retry and that no document has: ETL
@@ -174,8 +175,10 @@ func peekState(d *docstore.Document) State {
 	return AnyState
 }
 
-// decode decodes an entry of a task; the result does not refer to d's memory. It rejects a document
-// whose ID is not the one that Record would use, because nothing could remove such an entry.
+// decode decodes an entry of a task, and reports whether d is one. The result does not refer to d's
+// memory. decode rejects a document whose ID is not the one that Record would use, because nothing
+// could remove such an entry. Since a client may have written any value, Line and Tries are clamped
+// to a range that fits an int on every platform.
 func decode(task uint64, d *docstore.Document) (Entry, bool) {
 	state := peekState(d)
 	if state == AnyState {

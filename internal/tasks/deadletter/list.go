@@ -32,8 +32,9 @@ func (l List) Get(tx storage.Tx, key Key) (Entry, bool, error) {
 	return e, ok, nil
 }
 
-// IsEmpty reports whether the list has no entries. It takes a single lookup, so a task can use it
-// to avoid calling Get for each document of a batch.
+// IsEmpty reports whether the list has no entries. Any document with the list's ID prefix counts,
+// even if it is not a valid entry. IsEmpty takes a single lookup, so a task can use it to avoid
+// calling Get for each document of a batch.
 func (l List) IsEmpty(tx storage.Tx) (bool, error) {
 	for _, err := range l.documents(tx) {
 		return false, err

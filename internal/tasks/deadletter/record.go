@@ -84,6 +84,8 @@ func newPut(task uint64, e *Entry) (docstore.Put, error) {
 	return docstore.Put{ID: storedID(task, e.Key()), Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}, err
 }
 
+// putReplacingStray writes an entry, even if a stray document, one of another collection, has the
+// entry's ID.
 func putReplacingStray(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
 	_, err := store.Put(tx, in)
 	// A document of another collection has this ID. Replace it, or it would block the task forever.

@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Renumber reassigns the entries of a restored database, and the records that queue sinks keep of
-// their messages, to the recreated tasks; tasks maps old task IDs to new ones. It removes the
-// documents of all other tasks. If a new ID is also an old one, it moves all documents through
-// temporary IDs.
+// Renumber reassigns the bookkeeping documents of tasks in a restored database to the recreated
+// tasks. These documents are the entries, and the records that queue sinks keep of their messages;
+// their IDs contain the ID of their task. tasks maps old task IDs to new ones. Renumber removes the
+// bookkeeping documents of any task that is not in the map. If a new task ID is also an old one, it
+// first moves all documents to temporary task IDs.
 //
 // No task may run during the call. The call must not be repeated, because a second call would take
 // the new IDs for old ones, and remove or move their documents.
@@ -39,8 +40,8 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 	return moveDocuments(ctx, db, fromTemp)
 }
 
-// moveDocuments moves documents from old task IDs to new ones, preserving their order. No new ID
-// may also be an old ID.
+// moveDocuments moves the bookkeeping documents of tasks from old task IDs to new ones, preserving
+// the order of their etags. No new task ID may also be an old one.
 func moveDocuments(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	for _, collection := range taskCollections {
 		if err := moveCollection(ctx, db, collection, tasks); err != nil {

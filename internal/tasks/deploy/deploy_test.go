@@ -83,6 +83,11 @@ func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
 	}
 }
 
+// The file of "Same" differs from the stored definition only in the case of its name, a false
+// property and a local property, so it causes no change. "New" is created with its Disabled, which
+// is in Kind.Initial, but without its TaskId. "Orders" is updated, and keeps its stored TaskId,
+// Disabled and secret. "Old" has no file, so only the pruning plan deletes it, and the two plans
+// must have different IDs.
 func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	stored := map[string]string{
 		"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`,

@@ -17,11 +17,13 @@ type Action string
 
 // The actions.
 const (
-	Create  Action = "Create"
-	Update  Action = "Update"
-	Delete  Action = "Delete"
-	Keep    Action = "Keep"    // the definition has no file, and pruning is off
-	Locked  Action = "Locked"  // the definition stays unchanged, and the rest of the plan is applied
+	Create Action = "Create"
+	Update Action = "Update"
+	Delete Action = "Delete"
+	Keep   Action = "Keep" // the definition has no file, and pruning is off
+	// the definition differs from its file but is protected, as a locked index is; it stays
+	// unchanged, and the rest of the plan is applied
+	Locked  Action = "Locked"
 	Refused Action = "Refused" // no part of the plan is applied
 )
 

@@ -20,7 +20,9 @@ type batch struct {
 
 	// Used only by the loader.
 	itemsAddedToWindow int // number of leading items that checkFailures has already added to worker.window
-	hasNewDeadLetters  bool
+	// hasNewDeadLetters is set once a document of the batch that had no dead letter has been given
+	// one.
+	hasNewDeadLetters bool
 }
 
 // item is a feed row, or a dead letter that is being retried, with the script's output for it.
@@ -33,8 +35,9 @@ type item struct {
 	skip            bool
 	isExtensionOnly bool // the change is to counters or time series only, not to the document
 	// retryFingerprint identifies the dead letter that this item retries (see fingerprint). It is
-	// empty for an item that comes from the feed. An item from the feed is an open row of the
-	// feed.Cursor until it is settled; a retry is not.
+	// empty for an item that comes from the feed. The feed.Cursor tracks such an item as an open
+	// row, one that its position must not cover yet, until the item is settled. It does not track
+	// retries.
 	retryFingerprint string
 	retryKey         deadletter.Key // key of the retried dead letter
 	failure          *failure
@@ -117,8 +120,9 @@ func (s *session) newBatch() (b *batch, bytesMax int) {
 	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}, reserved / 2
 }
 
-// trimReservation adjusts the reservation of a filled batch to the memory that the batch needs, and
-// records the time since start as its transform time.
+// recordMemoryAndTransformTime is called once a batch has been filled and rendered. It adjusts the
+// batch's reservation in the memory budget to the memory that the batch needs, and records the time
+// since start as its transform time.
 func (s *session) trimReservation(b *batch, start time.Time) {
 	// Double the size, to allow for the rendered form. Anything beyond BatchBytesMax is taken to be
 	// the content of an attachment, which is streamed rather than held in memory.

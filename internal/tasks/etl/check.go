@@ -14,7 +14,8 @@ type Report struct {
 }
 
 // Check checks that the destination of each transform is reachable and has everything that the task
-// needs. It returns the errors of transform.Compile and of the driver.
+// needs, and describes any such problem in the transform's Report. It returns an error only if a
+// script does not compile, or if the driver rejects the definition or the connection string.
 func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
 	pipelines, err := r.options.sourceDB().newPipelines(&task, "")
 	if err != nil {

@@ -70,7 +70,8 @@ func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error
 }
 
 // recordDeadLetters writes a dead letter for each failed item, and removes the dead letters of
-// retries that succeeded.
+// retries that succeeded. It also updates b.hasNewDeadLetters, s.deadLettersLeft and s.lastFailure,
+// which checkFailures uses.
 func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item) error {
 	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retryFingerprint == "" })
 	for chunk := range slices.Chunk(items, writesMax) {
@@ -126,8 +127,8 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 }
 
 // writeToSource runs a command on the source database, after confirming that this node still owns
-// the task. It notes the write in the cursor, if that is open yet, so that the next load waits
-// until another replica has the write.
+// the task. If the session has already opened its cursor, writeToSource then calls
+// Cursor.NoteWrite, so that the next load waits until another replica has the write.
 func (s *session) writeToSource(ctx context.Context, cmd database.Command) error {
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err

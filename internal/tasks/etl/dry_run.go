@@ -28,18 +28,20 @@ type DryRun struct {
 // DryRunResult describes what one transform would send.
 type DryRunResult struct {
 	Transform string
+	// Steps describes the statements, commands or messages that would be sent.
 	Steps     []load.Step
 	Documents []DryRunDocument
 }
 
 // DryRunDocument is the outcome for one document in a dry run.
 type DryRunDocument struct {
-	ID   string `json:"Id"`
+	ID string `json:"Id"`
+	// Rows is the number of output rows that the script produced.
 	Rows int
 	// Output has the lines that the script printed.
 	Output []string
-	// a script error; an Error without a line number may instead be the reason why the destination
-	// would refuse the document
+	// Error is the script's error, or the reason why the destination would refuse the document,
+	// which has no line number. It is nil if the document would be sent or skipped.
 	Error *transform.Error
 }
 
@@ -85,7 +87,7 @@ type dryRunner struct {
 	request DryRun
 
 	changes       []load.Change
-	documentIndex []int // for each change, the index of its document in Documents
+	documentIndex []int // for each change, the index of its document in DryRunResult.Documents
 	outputBytes   int
 }
 
@@ -142,7 +144,7 @@ func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row,
 		}
 		for row, err := range cursor.Read(tx) {
 			if err == nil {
-				row.Refetched = true // include its counters and time series
+				row.Refetched = true // makes the transformer include the entries of the document's time series
 			}
 			if !yield(row, err) || len(d.Documents) == dryRunSampleSize {
 				return

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-// In each case, want lists the steps and then the documents that fail. For an error, it is whether
-// the error has the kind fault.NotFound, followed by its text.
+// In each case, want lists the action and text of each load.Step, and then the documents that fail.
+// If DryRun returns an error, want is instead "true" if the error has the kind fault.NotFound and
+// "false" otherwise, followed by the error's text.
 func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 5, func(i int) string { return map[int]string{1: `,"Bad":true`}[i] })

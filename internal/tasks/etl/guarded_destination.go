@@ -14,7 +14,7 @@ import (
 // the process. Either could happen, because drivers are built on third-party libraries.
 type guardedDestination struct {
 	destination load.Destination
-	// calls tracks the running calls to destination, including those that guardedCall has stopped
+	// calls tracks the running calls to the destination, including any that guardedCall has stopped
 	// waiting for.
 	calls sync.WaitGroup
 }

@@ -28,8 +28,9 @@ type failureWindow struct {
 	added, failures int
 }
 
-// seed fills the window with the successes of earlier runs, so that a few bad documents after a
-// restart do not look like a total failure.
+// seed makes an empty window count as successes the documents that the transform processed before
+// this call of Runner.Run, so that a few bad documents after a restart do not look like a total
+// failure.
 func (w *failureWindow) seed(processed int64) { w.added = int(min(processed, windowSize)) }
 
 func (w *failureWindow) add(failed bool) {

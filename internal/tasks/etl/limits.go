@@ -17,13 +17,14 @@ const (
 	slowBatchSize    = 64
 	fastLoadTime     = time.Second
 	slowLoadTime     = 5 * time.Second
-	// batchBytesMin is the memory that a batch gets when the node's budget is exhausted.
+	// batchBytesMin is the size limit that a batch still gets for its items when the node's memory
+	// budget is exhausted.
 	batchBytesMin = 256 << 10
 	// itemBytes is the approximate size of a document in a batch, excluding its rows.
 	itemBytes = 256
 	// retriesMax limits a batch of retried dead letters, because its checkpoint lists them all.
 	retriesMax = 256
-	// retryPollInterval is the time between checks of retries that are waiting for the feed.
+	// retryPollInterval is the time after which deferred retries are checked again (see retries).
 	retryPollInterval = time.Second
 	// rereadsMax limits how many times in a row a batch is read again without backoff because an
 	// attachment changed while it was being sent. Each attempt halves the batch, so by the last one
@@ -73,7 +74,7 @@ const (
 // etldef.TransformsMax transforms.
 const (
 	// positionsBytesMax limits the feed positions of all transforms together. messageBytesMax
-	// limits each note and each error, as encoded in JSON.
+	// limits the Note and the LastError of each TransformProgress, as encoded in JSON.
 	positionsBytesMax = 30 << 10
 	messageBytesMax   = 512
 )

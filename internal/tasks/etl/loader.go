@@ -69,7 +69,8 @@ func (s *session) send(ctx context.Context, b *batch, items []*item, rendered lo
 }
 
 // settleRefused settles the items that a refusal identifies, and returns the items that remain to
-// be sent.
+// be sent. Such a refusal shows that the destination is working, so it also ends the worker's
+// backoff (recordSuccess).
 func (s *session) settleRefused(ctx context.Context, b *batch, items []*item, refused *load.RefusedError) ([]*item, error) {
 	failed, rest := s.markRefused(items, refused)
 	if len(failed) == 0 {
@@ -134,7 +135,9 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 	return err
 }
 
-// encodeCheckpoint returns the checkpoint that the destination stores together with items.
+// encodeCheckpoint returns the JSON of the checkpoint that the destination stores together with
+// items. It is sent as load.Checkpoint.Position, and describes the progress as it will be once
+// items are loaded.
 func (s *session) encodeCheckpoint(items []*item) string {
 	c := checkpoint{Mark: s.transformProgress(s.pipe.name).Mark}
 	c.Position, c.Sequence, c.Processed = s.cursor.PositionAfter(openEtags(items)), s.sequence+1, c.Processed+int64(len(items))

@@ -55,7 +55,7 @@ type model struct {
 	resetTerms map[string]uint64 // the term of the last reset of each transform
 	// staleOwners has the stop functions of Runs whose ownership was taken over.
 	staleOwners []func() error
-	acceptsLong bool // the destination accepts long values; guarded by the store's lock
+	acceptsLong bool // the destination accepts long values; guarded by the lock of the loadtest.Store
 }
 
 // run takes 100 random steps, stops all faults, and checks the result. faults and confirmFaults
@@ -95,6 +95,10 @@ func (m *model) run(faults, confirmFaults *rand.Rand) {
 	}
 }
 
+// step takes one random action, with the percentages that the thresholds give. In the order of the
+// cases, it writes documents, deletes one, lets time pass, saves the progress, changes the owner,
+// edits the definition, resets a transform, toggles whether the destination accepts long values, or
+// retries all dead letters.
 func (m *model) step() {
 	randomID := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
 	switch action := m.rand.IntN(100); {
@@ -167,6 +171,9 @@ func (m *model) checkState() {
 	}
 }
 
+// checkOnceAndInOrder checks that the versions of each document arrived in strictly increasing
+// order. A reset sends documents again, so it checks each transform and each Mark.Epoch separately.
+// It identifies a version by the etag in its change vector.
 func (m *model) checkOnceAndInOrder() {
 	last := map[string]int{}
 	for _, d := range m.destination.Record().Deliveries {

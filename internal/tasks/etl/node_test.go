@@ -44,7 +44,8 @@ type node struct {
 	def         etldef.Definition
 	ownership   *fakeOwnership
 	stop        func() error // stops the current Run; nil if there is none
-	// etag is incremented by status, so that the Runner does not use a cached definition.
+	// etag is the Etag of the task that node.status passes to the Runner. Each call increments it,
+	// so that the Runner does not use a cached definition.
 	etag uint64
 
 	mu            sync.Mutex // guards the fields below
@@ -177,7 +178,11 @@ func (n *node) putMany(from, to int, fields func(i int) string) {
 	n.db.MustDo(&batch)
 }
 
-func validFields(int) string    { return "" }
+// validFields is an argument for putMany that adds no properties, so that the documents are
+// delivered.
+func validFields(int) string { return "" }
+
+// throwingFields is an argument for putMany that makes throwingScript throw for every document.
 func throwingFields(int) string { return `,"Bad":true` }
 
 func (n *node) deadLetterList() deadletter.List { return deadletter.List{DB: n.db.DB, Task: taskKey} }
@@ -222,7 +227,7 @@ type fakeOwnership struct {
 	reportedErr error
 	pauseErr    error
 	saves       int
-	failConfirm func() bool // reports whether the leader fails to confirm
+	failConfirm func() bool // if not nil, decides whether a call of Confirm fails although the term is current
 }
 
 var errFenced = errors.New("fenced")

@@ -88,7 +88,8 @@ type Ownership interface {
 
 // pipeline is a compiled transform, with the options for creating its destination.
 type pipeline struct {
-	task        *Task
+	task *Task
+	// name is the name of the transform.
 	name        string
 	transformer *transform.Transformer
 	loadOptions load.Options

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// deleteProcessed deletes the documents that were sent to a queue that has DeleteProcessedDocuments
-// set.
+// deleteProcessed deletes from the source database the documents that were sent to a queue that has
+// DeleteProcessedDocuments set.
 func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 	queues := s.task.Definition.Queues
 	if len(queues) == 0 {

@@ -55,12 +55,14 @@ type Mark struct {
 	Processed int64  `json:",omitempty"` // documents processed in this epoch
 }
 
-// checkpoint is the position that a destination stores, as JSON.
+// checkpoint is the progress of a transform that is sent to the destination with each batch. The
+// destination sees its JSON as the opaque load.Checkpoint.Position, and may return it as
+// load.Resume.Position.
 type checkpoint struct {
 	Mark
-	// Retried has the fingerprints of the dead letters that the batch retried. The sender removes
-	// those dead letters after the destination has committed the batch. If the sender crashes
-	// first, the session that resumes from this checkpoint removes them.
+	// Retried has the fingerprints of the dead letters that the batch retried. The session that
+	// sent the batch removes those dead letters after the destination has committed it. If the node
+	// crashes first, the session that resumes from this checkpoint removes them.
 	Retried []string `json:",omitempty"`
 }
 
@@ -76,8 +78,8 @@ func parseCheckpoint(text, epoch string) (c checkpoint) {
 // supersedes reports whether m, the mark of the destination's checkpoint, is a better place to
 // resume than the mark saved in the cluster. The higher Sequence wins. With equal Sequences the
 // saved mark normally wins, because its position was taken later. The exception is a saved position
-// that fills over half of transformPositionBytesMax: it may have been shortened to fit, and so may omit
-// versions that were already sent, which would be sent again.
+// that fills over half of positionBytesMax, the transform's limit: it may have been shortened to
+// fit, and so may omit versions that were already sent, which would be sent again.
 func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2
 }

@@ -28,8 +28,10 @@ type reader struct {
 	lastBatchDone chan struct{}
 }
 
-// run sends batches until ctx is done or an error occurs. It returns nil when a scheduled run has
-// read everything that existed at its start.
+// run sends batches to the loader until ctx is done or an error occurs. It returns nil when a
+// scheduled run has read everything that existed at its start, and has no retries left. A task
+// without a schedule instead waits for more work at the end of the feed, and then starts its next
+// batch no sooner than batchIntervalMin after the previous one.
 func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 	lastEtagAtStart, err := r.collectAllRetries()
 	if err != nil {
@@ -63,7 +65,8 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 	}
 }
 
-// nextBatch returns a batch of retries if any are due, and otherwise a batch from the feed.
+// nextBatch returns a batch of retries if any are due, and otherwise a batch from the feed. The
+// batch holds a reservation in the memory budget until it is passed to releaseBatch.
 func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	fill := r.fillFromFeed
 	if due, err := r.prepareRetries(ctx); err != nil {

@@ -73,9 +73,9 @@ func (r *reader) prepareRetries(ctx context.Context) (due bool, err error) {
 	}
 }
 
-// hasRetriesForRun reports whether a scheduled run that has finished the feed still has retries to
-// send. Its first call makes the deferred retries due once more. A retry that is deferred again
-// waits for the next run.
+// prepareFinalRetries is called when a scheduled run has finished the feed. Its first call makes
+// the deferred retries due once more; a retry that is deferred again waits for the next scheduled
+// run. It reports whether any retries are due.
 func (r *reader) hasRetriesForRun() bool {
 	if !r.finalCheckDone {
 		r.due, r.deferred, r.finalCheckDone = append(r.due, r.deferred...), nil, true

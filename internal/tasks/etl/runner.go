@@ -114,9 +114,9 @@ type taskRun struct {
 	progress Progress   // in the order of the definition
 }
 
-// begin compiles the scripts and returns a worker for each enabled transform. It saves an epoch for
-// each transform first, because a destination must not receive an epoch that the next owner does
-// not know.
+// begin compiles the scripts and returns a worker for each enabled transform. It first makes sure
+// that each transform has a Mark.Epoch and saves the progress, because a destination must not
+// receive an epoch that the next owner does not know.
 func (r *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
 	if r.term, err = r.ownership.Term(ctx); err != nil {
 		return nil, err

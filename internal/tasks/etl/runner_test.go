@@ -34,6 +34,9 @@ func (n *node) injectFault(fault loadtest.Fault, onlyLoads bool) {
 // Each dead letter is compared as its ID, step, line, whether it has the script's error, and the
 // start of its input. A dead letter goes away when its document is fixed, when it is discarded,
 // when a retry succeeds, and when its transform is removed. It stays if a retry fails.
+//
+// The wanted status, once the first three dead letters are gone, is Idle, with 39 documents
+// processed and 3 failures in the first batch.
 func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 40, func(i int) string { return map[int]string{3: `,"Bad":true`, 17: `,"Long":true`, 30: `,"Long":true`}[i] })
@@ -66,6 +69,9 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 	})
 }
 
+// The destination refuses every fourth document, but names only the first of them in each batch.
+// Sending the rest of the batch again after each refusal would add up to far more than 20 times the
+// documents.
 func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
@@ -130,9 +136,10 @@ func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
 	})
 }
 
-// The delays in the loop are in seconds, before a jitter of up to 20%. The reason has "***" because
-// the word "destination" is a secret (see node.task). The last batch has 5 documents because the
-// Busy fault halved the batch of 10.
+// The delays in the loop are in seconds, before a jitter of up to 20%. During each delay, the
+// wanted status is Retrying with a lag of 10 documents, and the task must have reported an error to
+// its Ownership. The reason has "***" because the word "destination" is a secret (see node.task).
+// The last batch has 5 documents because the Busy fault halved the batch of 10.
 func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	withNode(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
 		n.putMany(0, 10, validFields)
@@ -163,6 +170,9 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	})
 }
 
+// The wanted status has a Reason that mentions first the driver's panic, and then the timeout of
+// the load that hangs (loadTimeout, 10 minutes). Finally, Run must stop promptly although a load
+// ignores its context.
 func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 3, validFields)
@@ -257,7 +267,8 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 }
 
 // The first run starts at once. New documents and a requested retry then wait for the next
-// scheduled run, even after a takeover.
+// scheduled run, even after a takeover. In the meantime, the wanted status is Idle with a NextTry
+// at half past the hour, and no destination may be open.
 func TestRun_FollowsOlapSchedule(t *testing.T) {
 	withNode(t, etl.Settings{FileDocumentsMax: 4}, func(n *node) {
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Script = connection.Olap, "30 * * * *", ""
@@ -301,7 +312,8 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 }
 
 // The test builds the largest possible progress. Its texts consist of quotes, which grow when JSON
-// is nested in JSON.
+// is nested in JSON. Package job adds an error message of up to 1024 bytes, and the test leaves a
+// margin of 256 bytes.
 func TestProgress_FitsTheClusterState(t *testing.T) {
 	allQuotes := strings.Repeat(`"`, 4096)
 	var p etl.Progress

@@ -114,12 +114,13 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	return mark.Position, err
 }
 
-// chooseMark returns the mark from which to continue: the saved mark, or the mark stored at the
-// destination. It also sets s.confirmedSequence.
+// chooseMark returns the mark from which to continue: the mark saved in the cluster, or the mark
+// that the destination has stored. It also sets s.confirmedSequence.
 //
-// If the stored mark is older than the last one that the destination confirmed, the destination has
-// lost batches, as it may after a failover to a standby. They are then sent again. A destination
-// that has no mark of this epoch is assumed to have lost nothing.
+// If the destination's mark is older than the last one that the destination confirmed
+// (saved.Loaded), the destination has lost batches, as it may after a failover to a standby. They
+// are then sent again. A destination that has no mark with the current Mark.Epoch is assumed to
+// have lost nothing.
 func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err error) {
 	s.confirmedSequence = cmp.Or(stored.Sequence, saved.Loaded)
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// ConsumerPrefix is the prefix of the change feed consumers that retain tombstones for ETL
-// transforms.
+// ConsumerPrefix starts the name of each change feed consumer that retains tombstones for an ETL
+// transform.
 const ConsumerPrefix = "etl/"
 
 // kindSuffix follows the type of the connection string in the kind of an ETL task, as in SqlEtl.
@@ -32,6 +32,7 @@ func ParseDefinition(t state.OngoingTask) (etldef.Definition, error) {
 // taskInfo holds the information about a task that every replica needs, whether or not it runs the
 // task. It is immutable.
 type taskInfo struct {
+	// etag is the state.OngoingTask.Etag of the definition: the Raft log index of its last change.
 	etag       uint64
 	definition etldef.Definition
 	sources    []feed.Source // one for each transform
@@ -51,7 +52,8 @@ func (r *Runner) loadTaskInfo(t state.OngoingTask) (info *taskInfo, err error) {
 		return nil, err
 	}
 	for _, tr := range info.definition.Transforms {
-		// fallback for a script that does not compile: retain its deletes until it is fixed
+		// fallback for a script that does not compile: retain the tombstones of its collections
+		// until it is fixed
 		source := feed.Source{Collections: tr.Collections, Deletes: true}
 		if transformer, err := transform.Compile(r.options.Scripts, info.definition, tr); err == nil {
 			source = transformer.Source()

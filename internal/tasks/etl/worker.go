@@ -28,9 +28,9 @@ type worker struct {
 // row.
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
-// newWorker returns the worker for a transform. Its failure window starts with the successes of
-// earlier runs, unless this transform paused the task: then the window starts empty, so that old
-// successes do not hide new failures.
+// newWorker returns the worker for a transform. Its failure window starts with the documents that
+// the transform has already processed, as successes, unless this transform paused the task: then
+// the window starts empty, so that old successes do not hide new failures.
 func newWorker(run *taskRun, pipe *pipeline, progress TransformProgress) *worker {
 	w := &worker{taskRun: run, pipe: pipe, deadLetters: deadletter.List{DB: run.options.DB, Task: run.task.Key, Script: pipe.name}}
 	if w.isScheduled() {
@@ -72,8 +72,9 @@ func (w *worker) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// awaitSchedule waits until the next run is due, and returns false if ctx is done. The first run is
-// due immediately, and so is a missed one.
+// awaitSchedule waits until the next scheduled run is due, and returns false if ctx is done. The
+// first run is due immediately, and so is a missed one. For a task without a schedule,
+// awaitSchedule does not wait.
 func (w *worker) awaitSchedule(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		wait := NextRun(w.task.Definition.Schedule(), w.transformProgress(w.pipe.name)).Sub(w.options.Now())

@@ -13,7 +13,8 @@ import (
 // of its auto-index. See docs/adr/0092-absent-fields.md.
 type absentFields struct {
 	snapshot *storage.ReadTx // the snapshot that the query reads, or nil for the latest
-	// reports fields that the indexes encounter after the check; nil until a field is checked
+	// watch reports which of the query's fields an index has encountered in a document since the
+	// check method began its scan. It is nil until then.
 	watch   *index.FieldWatch
 	isEmpty bool     // the collection has no documents
 	paths   []string // fields that no document has, and that the chosen index lacks

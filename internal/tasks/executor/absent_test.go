@@ -44,6 +44,8 @@ func (n *node) wantIndexes(want string) {
 	}
 }
 
+// Queries on an empty collection create no index. The field Closed is left out of the auto-index
+// until a document has it, and the field Rank, which no document ever has, is always left out.
 func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
 	n := startNode(t)
 	n.wantResultCount("from Shops where City = 'Ulm' order by Size", 0)
@@ -78,8 +80,8 @@ func TestQuery_DetectsFieldAddedWhileWaiting(t *testing.T) {
 }
 
 // No document has the field Closed, nor the deliberately misspelled fields city and Sise, so the
-// first three queries get provisional indexes. A provisional index is dropped after 30 minutes
-// without a query.
+// first three queries get provisional indexes. The first query uses no other field, so its index is
+// the one named "Byid()". A provisional index is dropped after 30 minutes without a query.
 func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)

@@ -35,7 +35,8 @@ type Change struct {
 	locateError func(error) error // adds the position in the query text to an error
 }
 
-// ChangeResult is the result of a Change for one document.
+// ChangeResult is the result of a Change for one document. Status is the patch.Status of an update,
+// such as "Patched" or "NotModified", or "Deleted" for a delete.
 type ChangeResult struct{ ID, ChangeVector, Status string }
 
 // Progress reports how many of the matched documents have been processed.

@@ -42,6 +42,9 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	}
 }
 
+// The paused index has two of the three shops in Ulm. The delete fails while the index is stale.
+// With AllowStale it deletes those two shops, and once the index has caught up, it deletes the
+// third.
 func TestDelete_WaitsForTheIndex(t *testing.T) {
 	n := startNode(t)
 	n.putShops()

@@ -34,9 +34,9 @@ func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bo
 }
 
 // readIndex chooses the index for the query, opens it with openSnapshot, and stores the result, or
-// the error, in snapshot. past is the document snapshot that the query reads, or nil for the
-// latest. An index can be replaced at any time by one with more fields or a newer definition;
-// readIndex then retries with the replacement.
+// the error, in opened. past is the document snapshot that the query reads, or nil for the latest.
+// An index can be replaced at any time by one with more fields or a newer definition; readIndex
+// then retries with the replacement.
 func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, openSnapshot func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // A retry is rarely needed twice in a row, so this many indicate a fault.
 	absent := absentFields{snapshot: past}
@@ -92,10 +92,13 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 	return idx, err
 }
 
-// findOrCreateIndex finds or creates an index for the fields of need that are not absent. If the
-// query groups and has an absent field, or has only absent fields, it prefers a provisional index,
-// which is local and short-lived. If the index that it has created is already gone again, it
-// returns an *index.RemovedError, which makes readIndex retry.
+// findOrCreateIndex finds or creates an index for the fields of need. It leaves out the absent
+// fields, unless the query groups its results.
+//
+// If the query groups and has an absent field, or has only absent fields, findOrCreateIndex prefers
+// creating a provisional index, which is local and short-lived, to proposing an auto-index to the
+// cluster. If a newly created index has already been removed again, findOrCreateIndex returns an
+// *index.RemovedError, which makes readIndex retry.
 func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, absent *absentFields) (*index.Index, error) {
 	set := q.Source.DB.Indexes()
 	anyAbsent, grouped := len(absent.paths) > 0, len(need.GroupBy) > 0

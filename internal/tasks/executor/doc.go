@@ -6,10 +6,11 @@
 //   - Executor.Query (query.go) plans a request. Query.Run selects an index, has one created if
 //     necessary, and waits for it (choose_index.go). It then returns the rows one at a time, from a
 //     snapshot of the index and a newer snapshot of the documents (index_snapshot.go). Fields that
-//     no document has are left out of the index (absent.go).
-//   - Update and Delete (change.go) change all documents that a query matches, and report their
-//     progress.
-//   - Do (ids.go) completes IDs such as "users|", and then runs a command.
+//     no document has are left out of an auto-index (absent.go).
+//   - Executor.Update and Executor.Delete (change.go) prepare a Change: an operation that patches
+//     or deletes all documents that a query matches, and reports its progress.
+//   - Executor.Do (ids.go) completes IDs such as "users|" with the next value of an identity, which
+//     is a cluster-wide counter, and then runs a database command.
 //   - Values (values.go) reads compare-exchange values for scripts, queries and indexes.
 //     ClusterAccess (cluster_access.go) provides the rest of a database's cluster state.
 //

@@ -20,8 +20,9 @@ import (
 type Node interface {
 	// Cluster returns this node's view of the cluster. The executor only reads from it.
 	Cluster() *cluster.Cluster
-	// Propose commits a command through Raft, and returns when this node has started to act on it.
-	// requestID becomes cluster.Proposal.RequestID, and may be empty.
+	// Propose commits a command through Raft, and returns when the command has taken effect on this
+	// node, so that the node's databases reflect it. requestID identifies a client's request, so
+	// that a retry with the same ID has no further effect. It may be empty.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 	// ProposeValues is like Propose for compare-exchange and identity commands, which need no
 	// action by any node. It returns when the command is applied on this node.
@@ -96,7 +97,8 @@ func (e *Executor) sorterLookup(database string) func(name string) (text string,
 	}
 }
 
-// queryDatabase returns the view of db that queries run on.
+// queryDatabase returns what a plan needs in order to run on db: the store, the script engine with
+// its limits, the compare-exchange values and the current time. The result has no index yet.
 func (e *Executor) queryDatabase(db *database.DB) query.Database {
 	engine, limits := db.Scripts()
 	return query.Database{Store: db.Store(), Scripts: engine, Limits: limits, Values: e.Values(db), Now: e.now()}

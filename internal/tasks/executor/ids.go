@@ -85,8 +85,9 @@ func isAlphanumeric(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// assignIdentities reserves the next values of the identities, and sets the IDs of the puts. The
-// result of the command has the last reserved value of each identity.
+// assignIdentities reserves the next values of the identities with one Raft command, and sets the
+// IDs of the puts. The result of that Raft command has only the last reserved value of each
+// identity, so the numbering starts from that value minus the count that was requested.
 func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identityPuts []identityPut) error {
 	if len(identityPuts) == 0 {
 		return nil

@@ -12,8 +12,8 @@ import (
 
 // IDs are completed at any depth of a batch, with identity values from a single Raft command. The
 // first attempt generates users/1, Users/2 and orders/1, and fails because users/2 exists. Do then
-// repeats the whole batch with the next values, which are the expected ones. The ID "free/" is
-// completed by the database, without an identity.
+// repeats the whole batch with the next values, and the test expects those. The ID "free/" needs no
+// identity: the database completes it with the etag of the write and the node tag.
 func TestDo_CompletesIDs(t *testing.T) {
 	n := startNode(t)
 	n.put("users/2", `{"by":"hand"}`)

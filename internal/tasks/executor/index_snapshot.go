@@ -90,11 +90,12 @@ func (s *IndexSnapshot) view(
 }
 
 // IndexSnapshotSet holds the index snapshots for several queries that read one snapshot of the
-// documents. All indexes must be opened before that snapshot is taken. Queries on the same index
-// share one snapshot of it. The zero value is ready to use.
+// documents. All indexes must be opened before the document snapshot is taken, because the
+// documents must not be older than an index. Queries on the same index share one snapshot of it.
+// The zero value is ready to use.
 type IndexSnapshotSet struct {
-	// shared lists the results of Open whose snapshot is the one in newest, and is replaced with
-	// it.
+	// shared lists the results of Open that point to a snapshot in newest. When Open opens a newer
+	// snapshot of the same index, it points these results to the newer one.
 	shared   []*IndexSnapshot
 	unshared []*IndexSnapshot           // snapshots that omit fields, and cannot be replaced by a newer one
 	newest   map[string]*index.Snapshot // by index name

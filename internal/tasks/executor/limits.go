@@ -31,7 +31,7 @@ const (
 	// run at once.
 	sharedMatchBytesMax = 256 << 20
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
-	// exist. Each attempt costs a Raft command. With a longer run of such documents, the identity
-	// should be seeded.
+	// exist. Each attempt costs a Raft command. If more consecutive IDs than this are taken, the
+	// user should raise the identity's value past them (values.SeedIdentity).
 	identityAttemptsMax = 16
 )

@@ -204,7 +204,8 @@ func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Datab
 
 // Explain returns the name of the index that would serve the query, or "" if one would have to be
 // created. It creates no index. The list explains for each auto-index why it was chosen or
-// rejected. If the query names its index or needs none, the list has only that entry.
+// rejected. If the query names its index or needs no index, the list has a single entry, which says
+// so.
 func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Explanation, err error) {
 	need := q.Plan.Requirements()
 	switch {

@@ -13,7 +13,7 @@ import (
 // database.
 type Values struct {
 	cluster  *cluster.Cluster
-	name, id string // name and ID of the database
+	name, id string // name of the database, and the ID that all its replicas share (database.DB.GroupID)
 }
 
 // NewValues returns the compare-exchange values of the database with the given name and ID.
@@ -46,8 +46,9 @@ func (v Values) View(fn func(index.CompareExchangeSnapshot) error) error {
 	return v.cluster.ViewValues(v.name, func(view *values.View) error { return fn(valuesSnapshot{view}) })
 }
 
-// LastChange returns the Raft log index of the last change to any value of the database, or a later
-// index. A snapshot that is opened now may not include that change yet.
+// LastChange returns the Raft log index of the last change to any value of the database. It returns
+// a later log index if the exact one is no longer known, as after this node has installed a Raft
+// snapshot. A snapshot of the values that is opened now may not include the change yet.
 func (v Values) LastChange() uint64 { return v.cluster.LastValueChangeIndex(v.id) }
 
 // valuesSnapshot adapts a values.View to index.CompareExchangeSnapshot.

@@ -200,7 +200,8 @@ func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 	}))
 }
 
-// Malformed dates are rejected in the metadata properties that the server acts on.
+// A put is rejected if @expires is not a valid date. null is accepted, and means that the document
+// does not expire.
 func TestPut_RefusesMalformedDates(t *testing.T) {
 	n := startNode(t)
 	defer n.MustClose()

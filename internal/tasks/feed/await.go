@@ -12,13 +12,14 @@ import (
 // Replicas reports how far this replica's writes have reached the other replicas of the database.
 // *replication.Set implements it.
 type Replicas interface {
-	// Replicated returns an etag such that at least one other replica has every write that was made
-	// here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
-	// replicas. live reports whether the etag can be expected to advance soon. changed is closed
-	// when etag or live may have changed.
+	// Replicated returns a local etag up to which at least one other replica has every write that
+	// was made on this replica. It returns math.MaxInt64 if there are no other replicas. live
+	// reports whether another replica is live, so that the etag can be expected to advance soon.
+	// changed is closed when etag or live may have changed.
 	Replicated() (etag int64, live bool, changed <-chan struct{})
 	// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
-	// It returns math.MaxInt64 if no replica is live.
+	// A replica is live if it is connected and not being fed by a mentor. ReplicatedToAll returns
+	// math.MaxInt64 if no replica is live.
 	ReplicatedToAll() int64
 }
 
@@ -94,8 +95,9 @@ func (c *Cursor) hasMore() (more bool, err error) {
 }
 
 // AwaitReplication blocks until another replica has all closed rows, and the remaining live
-// replicas either have them too or have had a short time to receive them. A row that is confirmed
-// to a consumer afterwards survives the loss of this node, and the next owner has it.
+// replicas either have them too or have had a short time to receive them. Those rows then survive
+// the loss of this node, and the next owner has them. A subscription calls it before it confirms a
+// worker's acknowledgment.
 //
 // The wait is best effort, because no row is missed without it. AwaitReplication returns at once if
 // no other replica is live, and waits only once for a replica that is connected but unresponsive.

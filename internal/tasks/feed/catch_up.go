@@ -37,8 +37,8 @@ func (p *position) catchUp(db *database.DB) error {
 // returns ctx.Err() or the errors of Open.
 func AwaitHandled(ctx context.Context, db *database.DB, source Source, text string) error {
 	p, err := decode(text)
-	// takeOverExtensions also lowers the cuts to the versions that the replica has, so wait for the
-	// versions in the cuts too.
+	// For a source with counters or time series, Open also lowers the cuts to the versions that the
+	// replica has (see takeOverExtensions), so wait for the versions in the cuts too.
 	if err == nil && source.hasExtensions() {
 		err = db.View(func(tx *storage.ReadTx) error {
 			writers, err := trackedWriters(tx, db.Store())
@@ -99,7 +99,8 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 }
 
 // retract removes from p the listed versions that this replica lacks, and the closed etags of other
-// replicas, so that the affected versions are delivered again. The cuts remain valid.
+// replicas, so that the affected versions are delivered again. The cuts remain valid. known is this
+// replica's known vector, and selfID is its database ID.
 func (p *position) retract(known vector, replica string) {
 	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, restrictToReplicas(v, p.listedBound)) })
 	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })

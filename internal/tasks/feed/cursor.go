@@ -262,7 +262,8 @@ func (c *Cursor) closedUpTo() int64 {
 func (c *Cursor) Done(etags ...int64) { c.closeRows(etags, rowDone) }
 
 // Drop closes rows that were not handled but are superseded by something in the database: a newer
-// version of the document, its deletion, or a retry entry. Other replicas skip such a row only
+// version of the document, its deletion, or a retry entry, which is a stored record that the
+// document must be delivered again (see package deadletter). Other replicas skip such a row only
 // after one of them has also received the superseding write.
 func (c *Cursor) Drop(etags ...int64) { c.closeRows(etags, rowDropped) }
 
@@ -327,10 +328,11 @@ func (c *Cursor) removeClosedRows() {
 	}
 }
 
-// Get returns the current row of a document, and whether there is one. etag is the etag of a row of
-// the document that the caller has read before; the result's Etag differs from it if the document
-// has changed since. With Source.Revisions, Get returns the revision with the given etag instead.
-// It does not open the row.
+// Get returns the current row of a document, and whether there is one. It does not open the row.
+//
+// etag is the etag of a row of the document that the caller has read before. With Source.Revisions,
+// Get returns the revision with that etag. Otherwise Get ignores etag, and the caller can compare
+// it with the result's Etag to find out whether the document has changed since.
 func (c *Cursor) Get(tx storage.Tx, id string, etag int64) (Row, bool, error) {
 	return c.get(tx, id, etag, "")
 }

@@ -66,6 +66,9 @@ func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	})
 }
 
+// The cursor reads a, b and c, and only b is done. Document a is then written again. After Rewind,
+// the cursor yields the open row c, the unread row d, and the new version of a in place of the old
+// one.
 func TestCursor_RewindYieldsOpenRowsAgain(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "a", "b", "c", "d")
@@ -169,7 +172,9 @@ func TestPosition_DeliversResolvedConflict(t *testing.T) {
 	c.openCursor(itemsSource, second.position()).wantIDs("torn")
 }
 
-// After older files are restored, etags are reused, under the same database ID or a new one.
+// After older files are restored, etags are reused, under the same database ID or a new one. The
+// test simulates the restore with an empty disk. It opens the database first with the same ID, and
+// then with another.
 func TestPosition_MissesNothingAfterFilesAreRolledBack(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "1", "2", "3")
@@ -229,8 +234,8 @@ func TestPosition_StaysSmallInLongBacklog(t *testing.T) {
 	}
 }
 
-// startAsync runs f in a goroutine, and returns a function that reports whether f has returned once
-// all goroutines are idle.
+// startAsync runs f in a goroutine. The function that it returns waits until all goroutines are
+// blocked or have ended, and then reports whether f has returned.
 func startAsync(t *testing.T, f func(context.Context) error) func() bool {
 	t.Helper()
 	ended := make(chan struct{})
@@ -303,6 +308,10 @@ func (r fakeReplicas) set(etag int64, live bool) {
 	close(before.changed)
 }
 
+// Until the other replica has row a, the position has no cut, and both AwaitReplication and Await
+// block. That replica then stays at etag 1, and never gets row b. AwaitReplication does not wait
+// for b while the replica is not live. Once the replica is live again, AwaitReplication times out
+// once, and does not wait again for row c.
 func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, others := newGroup(t, 1).replicas[0], fakeReplicas{make(chan fakeReplicasState, 1)}

@@ -7,24 +7,28 @@
 //
 //   - A row is an entry of a replica's change feed, such as the current version of a document or
 //     its deletion. A step is a row that has not been decoded yet.
-//   - The consumer is the code that a cursor yields rows to. A version is handled once the consumer
-//     has called Done for its row. A row is pending if the task still has to receive it.
+//   - The consumer is the code that a cursor yields rows to. (A database.Consumer is something
+//     else: a named record that retains tombstones.) A version is handled once the consumer has
+//     called Done for its row. A row is pending if the task still has to receive it.
 //   - A row is open from the time that a cursor yields it until the consumer closes it with Done or
-//     Drop.
-//   - A vector contains a version if no entry of the version's change vector is higher than its
-//     own.
+//     Drop. A replica's closed etag is the local etag up to which it has no open or pending row.
+//   - A vector contains a version if each entry of the version's change vector is at most the
+//     vector's entry for the same replica.
 //   - A cut, as in a consistent cut of a distributed history, is a change vector with a list of
-//     exceptions. It covers every version that it contains and does not list. A covered version
-//     need not be delivered again.
+//     exceptions. It covers every version that its vector contains, other than the exceptions. A
+//     covered version need not be delivered again.
 //   - A listed version is a handled version that no cut covers yet, and that the position therefore
 //     lists individually.
 //   - A straggler is a pending row whose vector is much older than the vectors of the rows before
-//     it. A cut lists it as an exception, instead of staying below it.
+//     it. A cut makes it an exception, because lowering the cut's vector to exclude the straggler
+//     would exclude many handled rows too.
 //   - A departure is the row of a document that has moved to another collection. The consumer sees
 //     it as a delete.
 //   - A bookmark is a local etag up to which a replica knows that the position has no pending rows.
-//   - A replica's known vector contains only writes that the replica has, in that or a later
-//     version.
+//   - A replica's known vector has, for each writing replica, the etag up to which this replica has
+//     all its writes, without gaps. A write that a later one has replaced counts as present.
+//   - A write is relayed if a replica receives it from a replica other than the one that made it.
+//   - Another replica is live if it is connected, and can be expected to receive new writes soon.
 //
 // Start at Open and Cursor.Read (cursor.go). position.go defines what a position guarantees, and
 // safe_position.go explains how a cursor computes a cut that is safe to save. A Follower keeps the
@@ -33,6 +37,8 @@
 // docs/format/position.md, and the rationale in docs/adr/0078-positions-that-move.md.
 //
 // The package does not depend on queries, workers or the Raft log: the caller saves the position.
+// Each call of mutation.Is guards a deliberate bug for mutation testing, and returns false in
+// ordinary builds.
 //
 // A Cursor runs one goroutine while it scans a long backlog, and a Follower always runs one. The
 // lock order is Cursor.scanMu, then Cursor.mu.

@@ -14,9 +14,9 @@ import (
 
 var multiSource = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true}
 
-// The source reads Items and Others, but not Third. In the second half, document 2 is deleted,
-// document 0 moves from Items to Others, which is no delete, and document 1 moves from Others to
-// Third, which is one.
+// The source reads Items and Others, but not Third. In the second half, document 2 is deleted.
+// Document 0 moves from Items to Others, which the cursor does not report as a delete. Document 1
+// moves from Others to Third, which the cursor does report as a delete.
 func TestCursor_MergesSeveralCollections(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	c := a.openCursor(multiSource, "")
@@ -78,6 +78,9 @@ func (c cursor) wantTotals(want ...int64) {
 	}
 }
 
+// A is the first owner. Another replica that resumes from A's position delivers an increment only
+// if A had not handled it: C delivers the second increment while its row is open on A, but not
+// after the row is done.
 func TestCursor_RedeliversCountersAfterOwnerChange(t *testing.T) {
 	g := newGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]

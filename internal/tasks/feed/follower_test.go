@@ -17,8 +17,9 @@ import (
 // deletes, so only it gets a database.Consumer.
 //
 // wantRetained gives the Follower time for its passes, and then purges all tombstones that are not
-// retained. It checks the consumers, formatted as "name HeldBack Overdue", and the number of
-// tombstones that remain.
+// retained. It checks the consumers and the number of tombstones that remain. A consumer is
+// formatted as its name, the number of tombstones retained for it, and whether it is overdue, that
+// is, over the limit.
 func TestFollower_RetainsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)

@@ -14,20 +14,20 @@ import (
 //
 //	version      1 byte: 1, or 2 if extensions is present
 //	epoch        8 bytes
-//	since        ticks since 1970 + 1, or 0 if unset
+//	since        1 + the number of ticks since 1970, or 0 if unset
 //	replicas     length and text of a change vector that lists all replicas used below
 //	closedEtags  a set of at most one vector
 //	listedBound  a set of at most one vector
 //	cuts         count, then for each: departures (0 or 1), bound (a set of at most one
 //	             vector), exceptions (a set)
 //	listed       a set
-//	extensions   a set of one vector
+//	extensions   a set of one vector; only in version 2
 //
 // A set is a count of groups followed by the groups. A group holds the vectors that have the same
-// replicas: the number of replicas, the index of each, the number of vectors, and then each
-// vector's etags as signed deltas from the previous vector. Runs are compressed: after the first
-// vector, all-zero deltas are followed by the number of times that the previous deltas repeat.
-// All-zero deltas can have no other meaning, because a set has no duplicates.
+// replicas: the number of replicas, the index of each in the field replicas, the number of vectors,
+// and then each vector's etags as signed deltas from the previous vector. Runs are compressed:
+// after the first vector, all-zero deltas are followed by the number of times that the previous
+// deltas repeat. All-zero deltas can have no other meaning, because a set has no duplicates.
 const (
 	formatVersion        = 1
 	formatWithExtensions = 2
@@ -171,7 +171,9 @@ func appendGroup(dst []byte, group versionSet) []byte {
 	return dst
 }
 
-// decode parses an encoded position. Any error is a *PositionError.
+// decode parses an encoded position. The empty text is the position at the beginning. The first 9
+// bytes, the format version and the epoch, have a fixed size; a decoder reads the rest. Any error
+// is a *PositionError.
 func decode(text string) (p position, err error) {
 	if text == "" {
 		return p, nil

@@ -9,6 +9,8 @@ import (
 
 // Lag measures the rows that a task has not handled yet, including rows that it will filter out.
 type Lag struct {
+	// Documents is the number of pending rows. It includes deletes, revisions and extension rows if
+	// the source reads them.
 	Documents int64
 	AtLeast   bool      // counting stopped early, so Documents is a lower bound
 	Oldest    time.Time // modification time of the next pending document; zero if there is none

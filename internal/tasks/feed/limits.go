@@ -11,7 +11,8 @@ const (
 	// positionBytesMin is the smallest effective value of Source.PositionBytes.
 	positionBytesMin = 512
 	// listedMax limits the list of handled versions that no cut covers. listedAloneMax applies
-	// instead while no other replica is live, when the list would only grow.
+	// instead while no other replica is live. A new cut cannot be used until another replica has
+	// its writes, so the list would then only grow.
 	listedMax      = 32 << 10
 	listedAloneMax = 1 << 10
 	// entriesMax limits the total number of change vector entries in a position, and thereby the
@@ -33,14 +34,15 @@ const (
 	// still does not contain it, because its writer is lost or it was imported. It is removed after
 	// twice that time.
 	strayAfter = 30 * time.Second
-	// relayDelay is the time after which a replica can expect to know about writes that others
-	// relayed to it: twice the replication delay, plus a margin.
+	// relayDelay is the time after which a replica can expect its known vector to contain the
+	// writes that other replicas relayed to it: twice the replication delay, plus a margin.
 	relayDelay = 3 * time.Second
-	// replicationWaitMax limits how long an acknowledgement waits for a replica that is connected
-	// but unresponsive.
+	// replicationWaitMax limits how long Cursor.AwaitReplication waits for a replica that is
+	// connected but unresponsive.
 	replicationWaitMax = time.Second
-	// replicationWaitAllMax limits the additional wait for the remaining live replicas, which
-	// ensures that any successor has the confirmed rows.
+	// replicationWaitAllMax limits the additional wait of Cursor.AwaitReplication for the remaining
+	// live replicas. That wait ensures that whichever replica becomes the next owner has the closed
+	// rows.
 	replicationWaitAllMax = 250 * time.Millisecond
 	// catchUpIdleTimeout is how long a new owner waits for missing handled versions while none
 	// arrive. catchUpWaitMax limits the total wait.

@@ -108,7 +108,9 @@ func (m *mirrorModel) run() {
 }
 
 // wasNeverInSource reports whether the owner has only ever stored the document in a collection
-// outside the source. Only replicas that stored it in a source collection know that it was there.
+// outside the source. Only a replica that stored the document in a source collection can report its
+// departure. This owner therefore cannot make the consumer delete a copy that an earlier owner
+// delivered, and the test tolerates such a copy.
 func (m *mirrorModel) wasNeverInSource(tx storage.Tx, id string) bool {
 	_, inSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
@@ -155,9 +157,11 @@ func (m *mirrorModel) changeSeries() {
 	m.logf("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
 }
 
+// moveOwnership assigns the task to a random replica. Occasionally the previous owner is lost, and
+// replaced by an empty replica.
 func (m *mirrorModel) moveOwnership() {
 	if old := m.cursor.r; !m.degraded && m.rand.IntN(8) == 0 {
-		m.sync() // otherwise the mirror would contain lost writes
+		m.sync() // replicate first, or the mirror would keep writes that are lost with the old owner
 		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())

@@ -181,6 +181,9 @@ func (m *model) increment() {
 	m.logf("%s increments %s: %v", r.tag, id, err)
 }
 
+// addClusterTx appends to m.clusterTxs a cluster-wide transaction that writes one or two of the
+// documents decided/0 to decided/5. No replica has applied it yet. "decisions0000000000000" is the
+// ID under which all these transactions appear in change vectors.
 func (m *model) addClusterTx() {
 	d := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(len(m.clusterTxs) + 1), ID: "decisions0000000000000", At: m.now()}}
 	for i := range 1 + m.rand.IntN(2) {

@@ -49,8 +49,8 @@ type version struct {
 	// departure is set if the document has left the collection. vector is then from its new
 	// collection, and may have changed since.
 	departure bool
-	// other replicas do not have the row under this vector, as for an artificial document, so no
-	// cut covers it
+	// local is set if other replicas do not have the row under this vector, so that no cut covers
+	// it. An example is a document that an index writes as its output (docstore.Artificial).
 	local       bool
 	isExtension bool // the row holds counters or time series; implies local
 }
@@ -131,9 +131,10 @@ func newEpoch() uint64 {
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 
-// Rewind returns the earlier position of a task in text, prepared for replacing a later position.
-// It assigns a new epoch, so that the bookmarks written for the later position do not apply. It is
-// unrelated to Cursor.Rewind. Any error is a *PositionError.
+// Rewind prepares a task's return to an earlier position. text is that position, and the result is
+// the same position with a new position.epoch, so that the bookmarks that replicas have written
+// since then do not apply to it. Rewind is unrelated to Cursor.Rewind. Any error is a
+// *PositionError.
 func Rewind(text string) (string, error) {
 	p, err := decode(text)
 	if err != nil {
@@ -143,9 +144,9 @@ func Rewind(text string) (string, error) {
 	return encode(p, p.listed), nil
 }
 
-// ChangeVector returns a change vector that contains only versions which the position has handled,
-// so that another task can start from it. It returns "" for the initial position and for invalid
-// input.
+// ChangeVector returns a change vector that contains only versions which the position in text has
+// handled, so that another task can start from it. It returns "" if the position has no cut yet, as
+// at the beginning, or is invalid.
 func ChangeVector(text string) string {
 	p, err := decode(text)
 	if err != nil || len(p.cuts) == 0 {
@@ -160,8 +161,8 @@ func ChangeVector(text string) string {
 	return withoutZeros(newest.bound).String()
 }
 
-// UpperBound returns a vector that contains every write that a position has handled or passed. It
-// is empty if text is not a position.
+// UpperBound returns a vector that contains every write that the position in text counts as handled
+// or skips. The vector may contain pending writes too. It is empty if text is not a position.
 func UpperBound(text string) changevector.Vector {
 	p, err := decode(text)
 	if err != nil {

@@ -22,13 +22,15 @@ type progress struct {
 	known       vector           // the replica's known vector at the last scan
 	writers     vector           // writers seen up to the last scan; see trackedWriters
 
-	needsScan bool          // rows were closed since the last scan
-	rescanned bool          // a scan for relayed writes was triggered since a row was last closed
+	needsScan bool // rows were closed since the last scan
+	// since a row was last closed, Await has already triggered its one extra scan after relayDelay
+	rescanned bool
 	scanning  bool          // the background scan is running
 	wake      chan struct{} // wakes Await; capacity 1
 	live      bool          // another replica was live at the last check
 	stalled   [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
-	isClosed  bool
+	// isClosed is set once Cursor.Close has been called.
+	isClosed bool
 }
 
 // pendingCut is a cut that becomes safe once another replica has the writes of the snapshot that

@@ -135,8 +135,11 @@ func (r *replica) fill(from, to int, value string) {
 
 // send replicates up to limit changes to another replica, in one batch. It first collects r's own
 // writes that the receiver lacks. If all of them fit and relay is set, it adds the writes that r
-// has received from other replicas. The receiver's known vector advances only over a kind of writes
-// that was sent completely. send reports whether any change was new to the receiver.
+// has received from other replicas.
+//
+// The receiver's known vector advances over r's own writes only if all of them were sent, and over
+// the relayed writes only if all of those were sent too. send reports whether any change was new to
+// the receiver.
 func (r *replica) send(to *replica, limit int, relay bool) bool {
 	t, store := r.g.t, r.Store()
 	cmd := &database.ReplicationBatch{Source: r.ID()}

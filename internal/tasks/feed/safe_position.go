@@ -211,8 +211,9 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo
 	return true, nil
 }
 
-// excludeConflicts adds an exception for each document in conflict. Such a document can get the
-// merge of its versions' vectors without a new write, if another replica resolves the conflict.
+// excludeConflicts adds an exception for each document in conflict: the merge of the vectors of its
+// conflicting versions. If another replica resolves the conflict, the resolved version gets that
+// vector without a new write, so the cut could otherwise cover it although it was never delivered.
 // excludeConflicts returns false if there are too many conflicting versions.
 func (c *Cursor) excludeConflicts(tx storage.Tx, constraints *cutConstraints) (bool, error) {
 	if c.source.Revisions {

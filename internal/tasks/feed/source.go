@@ -132,8 +132,8 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 	return err
 }
 
-// bookmarkKey returns the key under which each replica stores how far a position extends in its own
-// feed. The key changes with the epoch and with the source.
+// bookmarkKey returns the key under which each replica stores its bookmark for a task. epoch is the
+// task's position.epoch. The key changes with the epoch and with the source.
 func (s Source) bookmarkKey(epoch uint64) bundle.BookmarkKey {
 	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.Folded(s.Collection))
 	if len(s.Collections) > 0 || s.NoSystem || s.hasExtensions() {

@@ -142,8 +142,9 @@ func (in *mergeInput) fill() error {
 }
 
 // hasRowsAfter reports whether Read may find a row after an etag. It may return true although Read
-// will skip all remaining steps: for a simple source any step counts, and for others it stops
-// looking after peekRowsMax steps.
+// will skip all remaining steps. If the source has extensions, or needsWakeFilter reports true,
+// hasRowsAfter looks for a step that the source includes, but gives up and returns true after
+// peekRowsMax steps. For other sources, any step counts.
 func (s Source) hasRowsAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	visited := 0
 	for next, err := range s.steps(tx, store, after) {
@@ -168,6 +169,9 @@ func (s Source) latestStep(tx storage.Tx, store *bundle.Store, id string) (last 
 	return last, found, nil
 }
 
+// revisionStep returns the step of one revision of a document, and whether it exists. The caller
+// identifies the revision either by its local etag or by its change vector, and leaves the other
+// argument zero.
 func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, changeVector string) (step, bool, error) {
 	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, changeVector)
 	return step{etag: doc.Etag, doc: &doc}, ok, err

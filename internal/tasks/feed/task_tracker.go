@@ -26,6 +26,9 @@ type taskTracker struct {
 	overdue bool
 }
 
+// wantsTombstones reports whether tombstones and other deletion markers must be retained for the
+// task, because it reads deletes, counters or time series. A task that reads revisions needs none,
+// because a delete is a revision too.
 func (t *taskTracker) wantsTombstones() bool {
 	return (t.task.Source.Deletes || t.task.Source.hasExtensions()) && !t.task.Source.Revisions
 }
@@ -89,8 +92,9 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	if key := source.bookmarkKey(t.position.epoch); key != t.bookmarkKey {
 		t.bookmarkKey, t.etag, t.rowsSinceBookmark = key, 0, 0
 	}
-	// If listedBound is empty, no later owner can retract anything, so the rows up to closedEtag
-	// are final.
+	// If listedBound is empty, a later owner has nothing to remove from the position (see
+	// position.retract). The rows up to closedEtag then stay handled whichever replica takes over,
+	// and can be skipped without reading them.
 	if t.etag = max(t.etag, bookmark); len(t.position.listedBound) == 0 && closedEtag > t.etag {
 		t.etag, t.rowsSinceBookmark = closedEtag, t.rowsSinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
 	}

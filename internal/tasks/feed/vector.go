@@ -108,8 +108,9 @@ func lowerEntry(v vector, limit changevector.Entry) {
 }
 
 // limiter chooses, for each pending row, the entry of its vector that a cut must stay below. Any
-// entry would be correct. The best entry excludes the fewest earlier rows from the cut, and usually
-// the row has an entry that is higher than in all earlier rows.
+// entry would be correct, because a cut that is lower in even one entry does not contain the row.
+// The best entry excludes the fewest earlier rows from the cut, and usually the row has an entry
+// that is higher than in all earlier rows.
 type limiter struct {
 	merged vector // merge of the vectors seen so far
 }

@@ -11,14 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// conflictResolution resolves open conflicts according to the database's configuration. The store
-// keeps a conflict open only if that configuration asks for it (see docstore.KeptConflicts). It
-// resolves all other conflicts itself, as soon as the second version arrives.
+// conflictResolution resolves open conflicts according to the database's conflict resolution
+// configuration. The store keeps a conflict open only if that configuration requires it (see
+// docstore.KeptConflicts). The store resolves all other conflicts itself, as soon as the second
+// version arrives.
 //
-// The task's position identifies the last conflicting version that it examined, as in
+// The task's position identifies the last conflicting version that the task examined, as in
 // B:123/1a2b3c4d: the node tag, the etag on that node, and a checksum of the replica ID and the
-// configuration. On another replica or with another configuration, the task examines all conflicts
-// that are still open. An operator who restarts the task from a position may omit the checksum.
+// configuration. On another replica or with another configuration, the position does not apply, and
+// the task examines all conflicts that are still open. When an operator restarts the task from a
+// position, the checksum is optional.
 var conflictResolution = Job{
 	Name: "ConflictResolution", Placement: OneNode,
 	InvalidConfigMessage: "failed to apply the configuration of conflict resolution",

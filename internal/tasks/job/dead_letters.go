@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// deadLetterCleanup removes the retry entries and dead letters of deleted subscriptions and ongoing
-// tasks. This cannot be done as part of the deletion, because a replica that was offline may
-// replicate more of them at any time.
+// deadLetterCleanup removes the records of failed deliveries that belong to deleted subscriptions
+// and ongoing tasks: retry entries, which wait for an automatic retry, and dead letters, which wait
+// for a user (see package deadletter). This cannot be done as part of the deletion, because a
+// replica that was offline may replicate more of them at any time.
 var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove dead letters",

@@ -1,8 +1,16 @@
 // Package job runs the background jobs of a database: work that is repeated automatically while the
 // database is open. One execution of a job is a pass. A job that one node runs for all replicas is
-// a task: it has an owner, a term and saved progress in the cluster state. The owner is the node
-// that should run the task, and the holder is the node that has claimed it. docs/tasks.md describes
-// tasks for operators.
+// a task. docs/tasks.md describes tasks for operators. The package uses these terms for them:
+//
+//   - The owner is the node that should run the task. It claims the task with a Raft command, and
+//     is then the holder until it releases the task or another node claims it.
+//   - Each claim starts a new term, which is the Raft log index of the claim, and is unrelated to
+//     Raft's own terms. Only the holder of the current term can save progress. Earlier holders are
+//     fenced: the cluster rejects their saves.
+//   - The progress is what the holder saves in the cluster state. It includes the position, a
+//     string that says where the work continues.
+//   - An operator can restart a task from a starting point. That replaces the position, and starts
+//     a new term without a holder.
 //
 // Start at Job and Definition (table.go). A Job yields the Definitions that a database has for it,
 // as Go values. The built-in jobs have a file each; the server adds jobs for subscriptions, backups

@@ -16,9 +16,11 @@ var expiration = Job{
 }
 
 // planDueDocuments returns the function that FromRecord uses to plan a job that processes the
-// documents whose time has come. kind selects which time: @expires or @refresh. A pass advances the
-// position only if it has processed something and did not stop at the configured limit, because
-// otherwise due documents may remain.
+// documents whose time has come. kind selects which time: @expires or @refresh.
+//
+// A pass that has processed nothing does not advance the position, so that an idle task adds no
+// Raft entries. Neither does a pass that stopped at the configured limit, because due documents may
+// remain.
 func planDueDocuments(kind docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
 		c, err := expiry.ParseConfiguration(kind, text)

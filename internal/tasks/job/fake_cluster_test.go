@@ -26,8 +26,9 @@ const (
 // fakeCluster simulates a cluster without Raft, in a synctest bubble. It has one State, which every
 // node sees unless it is partitioned. All nodes host the database db1.
 type fakeCluster struct {
-	t    *testing.T
-	keys func() *crypt.ExternalKeys // Options.Keys for the nodes that start creates; nil means no encryption
+	t *testing.T
+	// passed to each node as Options.Keys by the start method; nil means no encryption
+	keys func() *crypt.ExternalKeys
 
 	mu         sync.Mutex // guards the fields below, and the mutable fields of the nodes
 	committed  *state.State
@@ -51,6 +52,8 @@ type fakeNode struct {
 	stateReads            atomic.Int64 // number of calls of Changed
 }
 
+// newFakeCluster returns a cluster at the given cluster version, with a node for each tag and the
+// database db1 on all of them. No jobs run until the start method is called.
 func newFakeCluster(t *testing.T, version int, tags ...string) *fakeCluster {
 	t.Helper()
 	initial, err := state.New("cluster", state.Node{Tag: tags[0]})
@@ -107,7 +110,7 @@ func (c *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
 	c.commit(cmd)
 }
 
-// setMentor makes a node the preferred owner of the single task of a kind.
+// setPreferredOwner makes a node the preferred owner of the single task of a kind.
 func (c *fakeCluster) setMentor(kind, tag string) {
 	c.t.Helper()
 	c.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
@@ -158,8 +161,9 @@ func (n *fakeNode) status() job.TaskStatus {
 }
 
 // setConnectivity partitions the node if connected is false, and otherwise lets it catch up.
-// hasLeader is what the node believes, and what its HasLeader reports. setConnectivity(false, true)
-// thus simulates a frozen process, which is cut off but has not noticed it.
+// hasLeader sets the result of the node's HasLeader method, independently of connected.
+// setConnectivity(false, true) thus simulates a frozen process, which is cut off but has not
+// noticed it.
 func (n *fakeNode) setConnectivity(connected, hasLeader bool) {
 	n.cluster.mu.Lock()
 	if n.partitioned, n.noLeader = !connected, !hasLeader; connected {

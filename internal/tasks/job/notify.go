@@ -7,9 +7,10 @@ import (
 )
 
 // notifyTasks wakes the tasks that are affected by each change of the cluster state, until ctx is
-// canceled. Tasks do not watch the state themselves, because every subscription acknowledgement
-// changes it. If owners may have changed, or contact with the leader, it wakes all tasks. It
-// detects the latter by HasLeader returning a different channel.
+// canceled. Tasks do not watch the state themselves, because every subscription acknowledgment
+// changes it. notifyTasks wakes all tasks if their owners may have changed, or if this node may
+// have gained or lost contact with the leader. In the second case, HasLeader returns a different
+// channel than before.
 //
 // A task may have seen an intermediate State that this goroutine skipped, so it may need waking
 // even if the contents are the same as before. Changes are therefore detected by pointer identity

@@ -65,8 +65,9 @@ func (t *Task) currentView() ownershipView {
 	return v
 }
 
-// definitionEtag returns the etag of the task's current definition in d. Only backups, ongoing
-// tasks and subscriptions have one.
+// definitionEtag returns the etag of the task's current definition in d. Unlike a document's etag,
+// it is a Raft log index: the index of the definition's last change. Only backups, ongoing tasks
+// and subscriptions have one.
 func definitionEtag(d *state.Database, name state.TaskName) uint64 {
 	if name.Kind == state.BackupKind {
 		def, _ := d.Backup(name.Name)
@@ -96,8 +97,9 @@ func (t *Task) mayRun(v ownershipView) bool {
 	if v.mode == modeClaimed {
 		return v.shouldRun && v.hasLeader && v.task.Holder == v.self && v.task.Term == t.term
 	}
-	// Without a claim, the progress must belong to the current term, or to a term that this node
-	// holds. Any other term means that the task was restarted.
+	// The other modes need no claim. The in-memory progress must still belong to the current term,
+	// unless this node holds that term. Any other term means that an operator has restarted the
+	// task, so the progress is obsolete.
 	return v.shouldRun && (v.task.Term == t.progressTerm || v.task.Holder == v.self)
 }
 
@@ -175,7 +177,8 @@ func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
 		return &FencedError{Task: t.name.Name}
 	}
 	t.mu.Lock()
-	// no other node held the task in between, so the local progress is the newest
+	// If the in-memory progress belongs to the previous term, no other node has held the task in
+	// between. That progress is then the newest, so carry it over to the new term.
 	if t.progressTerm == previousTerm {
 		t.progressTerm = term
 	}
@@ -189,8 +192,8 @@ func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
 	return nil
 }
 
-// proposeClaim proposes a claim that succeeds the given term. It returns the new term, or 0 if the
-// claim was rejected.
+// proposeClaim proposes a claim that the cluster accepts only if previousTerm is still the task's
+// current term. It returns the new term, or 0 if the claim was rejected.
 func (t *Task) proposeClaim(ctx context.Context, previousTerm uint64) (uint64, error) {
 	return t.claims.add(state.TaskClaim{Task: t.name, After: previousTerm}, len(t.name.Name)).await(ctx)
 }

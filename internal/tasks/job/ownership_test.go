@@ -164,7 +164,8 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 	})
 }
 
-// The new owner waits only briefly for a live holder that does not release the task.
+// The new owner waits only briefly for a live holder that does not release the task: 10 election
+// timeouts (handOverTimeouts). Closing A's Set makes A such a holder.
 func TestTask_IsTakenFromAStuckHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")

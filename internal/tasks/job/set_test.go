@@ -157,8 +157,9 @@ func TestSet_AppliesConfigurationChanges(t *testing.T) {
 	})
 }
 
-// A pass is canceled when the Set closes, and when a new configuration disables its job. It is
-// waited for, and does not count as failed.
+// A pass is canceled when the Set closes, and when a new configuration disables its job. In neither
+// case does it count as failed. The pass takes a second to return. Close waits for it; Reconcile
+// does not, so that case sleeps for a second.
 func TestSet_CancelsRunningPass(t *testing.T) {
 	for name, cancelPass := range map[string]func(*fixture){
 		"close":     func(f *fixture) { f.Close() },

@@ -108,6 +108,11 @@ func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position st
 
 // The passes of one subscription never overlap, none combines an old query with a new position, and
 // Reconcile does not wait for them.
+//
+// The test first changes the query and restarts the subscription at position 7. It then renames the
+// subscription, which keeps the position, and finally replaces it with a new one of the same name,
+// which starts at the beginning. The last argument of update is the encoded progress to restart
+// from, or empty for no restart.
 func TestSubscriptions_RestartWhenDefinitionChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSubscriptions(t, "a")

@@ -31,7 +31,8 @@ var builtin = []Job{
 	conflictResolution,
 }
 
-// Job describes one kind of background job. It is a row of the jobs table.
+// Job describes one kind of background job. A Set runs the Jobs in builtin, and the ones that are
+// passed to New.
 type Job struct {
 	Name      string // shown in status output; also the Kind in the names of the job's tasks
 	Placement Placement
@@ -138,8 +139,8 @@ const (
 type Plan struct {
 	Interval time.Duration // from the start of one pass to the start of the next
 	// Pass does the work that is due, and returns the number of items processed. It must return
-	// soon after ctx is canceled; the next pass picks up any remaining work. A streaming task stays
-	// in a single pass.
+	// soon after ctx is canceled; the next pass picks up any remaining work. A task that works
+	// continuously, such as an ETL task, stays in a single pass (see LongPass).
 	Pass func(ctx context.Context) (done int64, err error)
 
 	// Next, if set, is called after each pass and returns the delay until the next one, overriding
@@ -183,8 +184,14 @@ type Options struct {
 // Cluster is the subset of *cluster.Cluster that jobs use.
 type Cluster interface {
 	Tag() string
+	// Changed returns the latest cluster state, and a channel that is closed when there is a newer
+	// one.
 	Changed() (*state.State, <-chan struct{})
+	// HasLeader reports whether this node is in contact with a leader. The channel is closed when
+	// the result may have changed.
 	HasLeader() (bool, <-chan struct{})
+	// Barrier blocks until this node has applied every Raft entry that was committed before the
+	// call.
 	Barrier(ctx context.Context) error
 	Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error)
 }

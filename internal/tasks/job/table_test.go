@@ -103,7 +103,8 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 	})
 }
 
-// Each invalid configuration is logged, and does not keep the other jobs from being configured.
+// Each invalid configuration is logged: the first one does not keep Reconcile from reading the
+// others.
 func TestJobs_LogInvalidConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)

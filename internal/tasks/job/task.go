@@ -126,10 +126,14 @@ func (t *Task) notifyDirty() {
 	}
 }
 
-// Confirm must be called before each side effect. It returns nil if the leader has confirmed,
-// within the last half election timeout, that no committed entry ends this node's ownership. A
-// process that was frozen thus notices before it acts. Confirm adds no entry to the Raft log. If it
-// returns a *FencedError, the pass's context has been canceled.
+// Confirm checks that this node may still run the task. A pass must call it before each side
+// effect. In modeClaimed, it returns nil only if the leader has confirmed, within the last half
+// election timeout, that no committed entry ends this node's ownership. A process that was frozen
+// thus notices before it acts. In the other modes, Confirm checks only this node's copy of the
+// cluster state.
+//
+// Confirm adds no entry to the Raft log. If it returns a *FencedError, the pass's context has been
+// canceled.
 func (t *Task) Confirm(ctx context.Context) error {
 	if s, _ := t.options.Cluster.Changed(); currentOwnershipMode(s) == modeClaimed && t.confirmed.age() >= t.options.ElectionTimeout/2 {
 		start := time.Now()
@@ -154,8 +158,11 @@ func (t *Task) fence() error {
 }
 
 // Term returns a fencing token for side effects that must happen only once. Every later owner gets
-// a higher term, so the target system can reject lower ones. Terms require cluster version 2; on a
-// single node, Term raises the version. It returns a *FencedError or an error from the cluster.
+// a higher term, so the target system can reject lower ones.
+//
+// If the task has run without a claim so far, as on a single node, Term claims it. Claims require
+// the cluster version state.ObserverVersion, so on a single node Term raises a lower version. It
+// returns a *FencedError or an error from the cluster.
 func (t *Task) Term(ctx context.Context) (uint64, error) {
 	if term, _ := t.terms(); term != 0 {
 		return term, nil

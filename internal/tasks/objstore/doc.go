@@ -6,8 +6,9 @@
 // yields the Target. The settings may name a Script, an external program that prints further
 // settings, such as credentials.
 //
-// Files are only created and deleted, never modified or renamed, so write-once storage and
-// credentials without delete permission are sufficient. The package knows nothing about the
-// contents of files. The client libraries for remote targets are large, so they live in
-// subpackages, and the main package passes remote.Connect in through Options.
+// Once a file is stored, it is never modified or renamed, only deleted. Write-once storage and
+// credentials without delete permission are therefore sufficient for making backups, although old
+// backups then cannot be removed. The package knows nothing about the contents of files. The client
+// libraries for remote targets are large, so they live in subpackages, and the main package passes
+// remote.Connect in through Options.
 package objstore

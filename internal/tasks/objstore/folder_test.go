@@ -72,8 +72,8 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 			wantWorkload(t, after, confirmed)
 
 			// The same uploads succeed afterwards, and a sweep leaves no other files. The map gives
-			// the number of entries that each directory should have: chain and readme; pages and
-			// manifest; 2.
+			// the number of entries that each directory should have: /backups has "chain" and
+			// "readme", "chain" has "pages" and "manifest", and "pages" has the file "2".
 			if _, err := runWorkload(t, after); err != nil {
 				t.Fatalf("power cut at op %d, mode %v: rerunning the workload failed: %v", op, mode, err)
 			}
@@ -90,6 +90,9 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
+// TestFolder_IsDurableWhenAFailedPutIsRetried makes each file system operation of the workload fail
+// in turn with a full disk, and repeats the Put that failed. The file must then survive a power
+// cut, even if the first attempt had already given it its final name.
 func TestFolder_IsDurableWhenAFailedPutIsRetried(t *testing.T) {
 	counting := errorfs.New(memfs.New())
 	_, err := runWorkload(t, counting)

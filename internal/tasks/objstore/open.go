@@ -24,7 +24,7 @@ type Options struct {
 	Programs     []string       // the executables that a destination's Script may name in Exec
 	Secrets      redact.Source  // looks up the SecretName in a destination's settings; may be nil
 	Connect      Connector      // if nil, only local folders can be opened
-	Policy       egress.Policy  // applies to all connections
+	Policy       egress.Policy  // restricts the addresses that any connection may go to
 	RootCAs      *x509.CertPool // nil means the system's
 	Backoff      Backoff        // for remote targets
 	StallTimeout time.Duration  // 0 means StallTimeoutDefault

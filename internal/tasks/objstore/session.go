@@ -29,6 +29,8 @@ type Session struct {
 	StallTimeout time.Duration
 	PartBytes    int64
 
+	// configured is the destination as the backup definition gives it, without the values from its
+	// secret and its Script. Each renewal starts from it.
 	configured Destination
 	secrets    redact.Source
 

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
-// Settings holds the targets of a backup definition, with the property names that official clients
+// Settings holds the targets of a backup definition, with the property names that RavenDB's clients
 // use. It contains secrets, so display only the result of Redacted.
 type Settings struct {
 	Local *LocalSettings `json:"LocalSettings"`

@@ -140,6 +140,8 @@ func (s *AzureSettings) problem() string {
 	return cmp.Or(urlProblem(s.CustomServerURL), folderProblem(s.RemoteFolderName))
 }
 
+// problem is like S3Settings.problem. Host may contain colons because it may be an IPv6 address,
+// but exactly one colon means "host:port", which is rejected.
 func (s *SFTPSettings) problem() string {
 	switch {
 	case !isValidName(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:

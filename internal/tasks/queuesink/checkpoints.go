@@ -24,8 +24,9 @@ const Collection = docstore.QueueSinksCollection
 //	<Collection>/<task>/0/<hash of the topic>             offsets
 //	<Collection>/<task>/<hash of queue, source and ID>    receipt
 //
-// The prefix must be followed by a hexadecimal digit, as in the IDs of dead letters, because
-// deadletter.Sweep also processes this collection and relies on that to skip a task's documents.
+// The prefix must be followed by a hexadecimal digit, as in the IDs of dead letters.
+// deadletter.Sweep also searches this collection for the documents of deleted tasks, and gets from
+// one task to the next by seeking to the prefix followed by "g".
 type checkpointStore string
 
 func newCheckpointStore(task uint64) checkpointStore {
@@ -54,7 +55,8 @@ func (s checkpointStore) offsetsPrefix() string { return string(s) + "0/" }
 // topicOffsets is the document that records how far a topic has been stored.
 type topicOffsets struct {
 	Topic string
-	// consume.Position.Log of the topic to which the offsets apply
+	// Log distinguishes the topic from others that had the same name (see consume.Position.Log).
+	// The offsets apply only to that topic.
 	Log      string
 	Restart  string          `json:",omitempty"` // Status.Restart at the time when the offsets were stored
 	Next     map[int32]int64 // by partition, the first offset that is not stored yet

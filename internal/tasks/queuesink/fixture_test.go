@@ -200,6 +200,9 @@ func numberedMessages(n int, format string) (texts []string) {
 
 // The methods below implement consume.Consumer.
 
+// Open resumes at the first unacknowledged message if the broker has no offsets, as RabbitMQ does.
+// If logID is set, it acts like Kafka: it resumes at the stored offset if that belongs to the
+// current topic, and otherwise starts at the beginning, or at the end for consume.Latest.
 func (f *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
 	f.withLock(func() {
 		f.opens, f.next, err = f.opens+1, f.acked, f.brokerErr
@@ -280,7 +283,7 @@ func (f *fixture) WrittenElsewhere() (written changevector.Vector, complete bool
 }
 
 // replicatedReceipt is a command that stores a message's receipt as if it came from the other
-// replica.
+// replica. id is the ID of the message, and etag is the etag of the receipt on that replica.
 type replicatedReceipt struct {
 	id   string
 	etag int

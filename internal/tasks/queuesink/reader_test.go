@@ -69,6 +69,9 @@ func TestRun_TakesNoMessagesThatItCannotStore(t *testing.T) {
 	})
 }
 
+// Every acknowledgment fails, so each connection delivers the same message again. The sink pauses
+// after deliveriesMax (8) connections, before a broker would drop the message. After it is resumed,
+// it applies the message only once, and a new message clears the count of deliveries.
 func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
 		f.useRedeliveringBroker()

@@ -14,6 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
+// Message IDs are case-sensitive, so "A" is not a duplicate of "a". The first pass drops one
+// duplicate. Its acknowledgment is lost, so the second pass receives all four messages again, and
+// drops the three that have IDs. Once the window has passed, "a" is applied again, but the later
+// message "b" is not.
 func TestRun_DeduplicatesWithinWindow(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.losesAcks = true
@@ -107,6 +111,8 @@ func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
 	})
 }
 
+// The saved status names a write of replica B that never arrives here. The sink stores nothing at
+// first, and continues without that write after catchUpMax.
 func TestRun_WaitsLimitedTimeForPreviousOwnersWrites(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.position = `{"Written":"B:5-1123456789012345678901"}`
@@ -204,6 +210,8 @@ func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
 	})
 }
 
+// None of the messages is valid JSON. The sink tolerates 450 failures (failuresMax), and pauses at
+// the next one.
 func TestRun_PausesWhenMostMessagesFail(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.send(numberedMessages(450, "broken %d")...)
@@ -289,6 +297,9 @@ func TestDefinition_CheckExplainsInvalidFields(t *testing.T) {
 	})
 }
 
+// To renumber a task is to give it a new ID, here 9. Its checkpoints must follow, so that no
+// message is applied again. When the task is deleted, deadletter.Sweep removes both checkpoints:
+// the offsets of the topic, and the receipt of message a.
 func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.logID = "log"
@@ -310,6 +321,8 @@ func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
 	})
 }
 
+// A message of exactly MessageBytesMax is accepted, and becomes a dead letter because it is not
+// JSON. A message with one more byte pauses the task, and is neither stored nor acknowledged.
 func TestRun_PausesAboveMessageSizeLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes some 20 MiB")

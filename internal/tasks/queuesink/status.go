@@ -46,7 +46,7 @@ func (s Status) position() string {
 	return string(text)
 }
 
-// Restart identifies the last time that an operator told the sink to discard its offsets and read
+// Restart identifies an operator's most recent request that the sink discard its offsets and read
 // its topics from a chosen starting point. It has nothing to do with restarting a server. Its form
 // is "<consume.Start>@<Unix nanoseconds>", where the time makes each restart unique. It is empty if
 // the task was never restarted.

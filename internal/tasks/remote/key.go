@@ -17,7 +17,8 @@ import (
 // has its own implementation, since it shares no code with the server.
 
 const (
-	// The labels are the HPKE info strings of the two login messages.
+	// The two login messages are encrypted with HPKE (hybrid public key encryption, RFC 9180). The
+	// labels are their HPKE info strings.
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
 

@@ -7,7 +7,8 @@ const (
 	responseBytesMax = 64 << 10
 	// messageBytesMax limits how much of another server's message an error quotes.
 	messageBytesMax = 600
-	// loginAttemptsMax allows for a node that rotates its login key during the login.
+	// loginAttemptsMax limits the login requests that are sent to obtain one token. A request must
+	// be repeated if the node has rotated its public key since the client fetched that key.
 	loginAttemptsMax = 3
 	// handshakeTimeout limits the TLS handshake.
 	handshakeTimeout = 10 * time.Second

@@ -34,7 +34,7 @@ func dialTLS(ctx context.Context, policy egress.Policy, baseConfig *tls.Config, 
 }
 
 // verify performs the same checks as crypto/tls, with one exception: a certificate that is itself a
-// trusted root may carry the host name only in its common name. The test drivers of the official
+// trusted root may carry the host name only in its common name. The test drivers of RavenDB's
 // clients create such certificates.
 func verify(chain []*x509.Certificate, roots *x509.CertPool, host string) error {
 	leaf, intermediates := chain[0], x509.NewCertPool() // crypto/tls rejects an empty chain

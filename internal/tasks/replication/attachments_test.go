@@ -34,7 +34,8 @@ func (r *testReplica) attachmentNames(t *testing.T, id string) (names []string) 
 
 // Attachments that replicas add concurrently all survive, even if one replica changes the document.
 // An attachment that one replica deletes is removed. Names are case-insensitive, so photo.png and
-// Photo.png collide, and one of them gets "(conflict ...)" added to its name.
+// Photo.png collide, and one of them gets "(conflict ...)" added to its name. The test counts
+// "hoto" to match both spellings.
 func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, b, c := g.t, g.replicas[0], g.replicas[1], g.replicas[2]
@@ -83,8 +84,9 @@ func TestSet_DropsAttachmentAddedConcurrentlyWithDelete(t *testing.T) {
 	})
 }
 
-// A batch may contain both a revision with an attachment, which the receiver's revision limit
-// purges, and a document that still has the same content.
+// One batch contains a revision of docs/1 with an attachment, and docs/2, to which that attachment
+// was moved. The receiver's limit of one revision purges the revision, but the content must stay
+// for docs/2.
 func TestSet_KeepsContentSharedWithPurgedRevisionInSameBatch(t *testing.T) {
 	keep := int64(1)
 	configure := func(s *docstore.Store) {

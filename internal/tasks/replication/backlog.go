@@ -15,8 +15,9 @@ type Lag struct {
 	Duration time.Duration
 }
 
-// backlog samples the database's last etag over time, to estimate the size and age of the changes
-// after any etag.
+// backlog holds samples of the database's last etag and bytes written, taken over time. It holds no
+// changes itself: the samples serve to estimate the size and age of the changes after any etag,
+// which another database still lacks.
 type backlog struct{ samples []backlogSample }
 
 // backlogSample records how much had been written to the database at one time. The first sample of

@@ -70,7 +70,7 @@ func (s *Set) checkNeedsCensus(peerSettled changevector.Vector) error {
 //
 // If this replica needs a census itself, handshake returns errNeedsCensus, unless the replica is
 // handing over. In that case it succeeds with missedDeletes set. conn may be set even if there is
-// an error, and the caller must then still wipe it.
+// an error, and the caller must then still call conn.wipe to erase its encryption keys.
 func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, missedDeletes bool, err error) {
 	db := l.set.opts.DB
 	var local replicaVectors
@@ -201,7 +201,7 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 // while it has an incoming session here, or while this replica does not reach a majority.
 func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) {
 	if l.set.handsOver() {
-		return // a replica that is leaving must not advance the settled vector
+		return // this replica is about to be deleted, and must not advance the settled vector
 	}
 	held, err := consumer.RetainedTombstones()
 	if err != nil {
@@ -284,7 +284,7 @@ func (l *link) isConnected() bool {
 }
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
-// replica. confirmed is the initial value of LinkState.Confirmed.
+// replica. acknowledged is the initial value of LinkState.Acknowledged.
 func (l *link) markConnected(consumer *database.Consumer, confirmed int64) {
 	consumer.SetStallReason("")
 	consumer.SetOverdue(false)

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
 
-// purgeTombstones makes every replica purge the tombstones that it need not retain, and returns
-// their total.
+// purgeTombstones makes every replica purge the tombstones that it need not retain, whatever their
+// etags, and returns the total number of purged tombstones.
 func (g *group) purgeTombstones() (n int) {
 	g.t.Helper()
 	for _, replica := range g.replicas {

@@ -49,7 +49,8 @@ func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
 	})
 }
 
-// Replica B applies the delete before the document arrives, so it has no tombstone of its own.
+// Replica B applies a cluster-wide delete before the document arrives, so it has no tombstone of
+// its own. A must retain its tombstone while B is partitioned, and then send it.
 func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, g := env.t, env.addGroup(2)
@@ -77,7 +78,8 @@ func (g *group) wantTombstonesOn(replicaIndex int, want int64) {
 	}
 }
 
-// One replica removes the tombstone and creates the document again while another still has it.
+// One replica purges the tombstone of a cluster-wide delete and creates the document again, while
+// the other replicas still have the tombstone. The new document must survive.
 func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, g := env.t, env.addGroup(3)
@@ -115,7 +117,7 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 
 // The document was restored from another cluster, whose Raft log was longer. Its change vector
 // therefore has a higher Raft index (9000) than the new cluster-wide transaction (5). That
-// transaction must still win over a concurrent ordinary write.
+// transaction must still win over a concurrent ordinary write, whose body is marked "session".
 func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t

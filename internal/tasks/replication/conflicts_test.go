@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica that does not have a document yet receives all of its conflicting versions.
+// A replica that does not have a document yet receives all of its conflicting versions. The test
+// creates the conflict on A by adding a version from a made-up node Z.
 func TestSet_ReplicatesConflictsToNewReplicas(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t := g.t

@@ -16,10 +16,15 @@
 //   - A position is an etag in one replica's change feed. Within a group it is a pair of etags
 //     (bundle.Position): one for the source's own writes, and one for the writes of other replicas,
 //     which the source relays.
+//   - An offer is a message that lists the IDs and change vectors of documents that the source is
+//     about to send. The receiver replies which of them it already has, and the source skips those.
 //   - A replica is handing over if it is about to be deleted. It sends the changes that only it
 //     has, and receives nothing.
 //   - The unexported types link and session are for replication within the group. The exported
 //     types Link and Session are for external replication, which is with databases outside the
+//     group.
+//   - A peer is another replica in the code for replication within the group. In the code for
+//     external replication, such as the types peer and PeerStatus, it is a database outside the
 //     group.
 //
 // # Within a group
@@ -30,15 +35,18 @@
 //
 // Batches also carry two change vectors. The known vector describes the writes that a replica has,
 // which keeps a change from crossing a link twice. The settled vector describes the writes that all
-// replicas have; a tombstone is purged once it is settled. A replica that was offline for so long
-// that tombstones were purged without it compares its documents with a source in a census. A census
-// is part of the handshake that opens a session; both are in census.go.
+// replicas have; a tombstone is purged once it is settled. A replica is overdue if it has been
+// offline for so long that tombstones are no longer retained for it. When it returns, it compares
+// its documents with a source in a census. A census is part of the handshake that opens a session;
+// both are in census.go.
 //
 // A new or lagging replica is fed: it receives everything from a single source, its mentor
-// (mentor.go, feeding.go), which slows down while it serves clients (pacer.go).
+// (mentor.go, feeding.go), which slows down while it serves clients (pacer.go). The other sources
+// are meanwhile on standby, and send it nothing.
 //
 // A replica whose files may have been rolled back starts a new epoch before it writes (epoch.go,
-// fork.go, external_rollback.go; docs/adr/0106).
+// external_rollback.go; docs/adr/0106). If it has already reused etags, it forks: it reissues those
+// writes in a new epoch (fork.go).
 //
 // Writes can wait for a majority of the replicas (quorum.go). Bulk loads slow down before that
 // majority lags (throttle.go), and large attachments are copied before they are attached
@@ -49,11 +57,11 @@
 //
 // # Between groups
 //
-// Set.Exchange (external_session.go) runs a session with a database outside the group. A session
-// has a sending half (external_export.go, external_reader.go) and a receiving half
-// (external_import.go). A destination is an outside database to which this group sends. All
-// replicas know the progress of each destination (external_state.go) and retain tombstones for it
-// (peer_tracker.go).
+// Set.Exchange (external_session.go) runs a session with a database outside the group. The first
+// message of each side is its hello (external_hello.go). A session has a sending half
+// (external_export.go, external_reader.go) and a receiving half (external_import.go). A destination
+// is an outside database to which this group sends. All replicas know the progress of each
+// destination (external_state.go) and retain tombstones for it (peer_tracker.go).
 //
 // The change vector of an external change lists its holders, which are the groups known to have
 // that version. A change is not sent to a holder, which prevents loops. The rationale is in

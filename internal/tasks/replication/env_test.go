@@ -51,7 +51,8 @@ func (env *testEnv) disconnectAll() {
 	}
 }
 
-// addGroup applies the options to a new group, and opens it with n replicas.
+// addGroup applies the options to a new group, and opens it with n replicas. The groups of a
+// testEnv get the idBase 1000, 2000 and so on, by which failure messages name them.
 func (env *testEnv) addGroup(n int, options ...func(*group)) *group {
 	env.t.Helper()
 	g := &group{t: env.t, heldTombstonesMax: 1e6, idBase: 1000 * (len(env.groups) + 1)}
@@ -96,8 +97,9 @@ func (env *testEnv) addReplication(from, to *group) *externalTask {
 	return task
 }
 
-// addSink creates a two-way sink task, which the hub limits to the given paths. It is not connected
-// yet.
+// addSink creates a two-way sink task, which the hub limits to the given paths, if there are any.
+// The hub's side of it is the Link "hub", which knows the sink as the peer "access". The task is
+// not connected yet.
 func (env *testEnv) addSink(sink, hub *group, paths ...string) *externalTask {
 	task := env.addReplication(sink, hub)
 	task.clientSession.Receive = newFlow(env.t)
@@ -187,8 +189,8 @@ func (r *testReplica) dumpLines(t *testing.T, prefix string, withRevisions bool)
 		if strings.HasPrefix(line, " ") {
 			line = documentID + line
 		}
-		// In a ring of groups, those that created a time series concurrently may each keep their
-		// own casing of its name.
+		// In a ring of groups, several groups may create a time series concurrently, and each may
+		// then keep its own casing of the name.
 		line = strings.ReplaceAll(line, "Pulse", "pulse")
 		documentID, _, _ = strings.Cut(line, " ")
 		if !strings.HasPrefix(documentID, prefix) || !withRevisions && strings.Contains(line, " revision ") {

@@ -47,10 +47,12 @@ type epochGuard struct {
 	mu sync.Mutex
 	// decided is set once the method decide has run, and from the start if epochs are disabled.
 	decided    bool
-	nextID     string       // the ID of the next epoch, if writerID has already announced it to another cluster
-	epochAfter int64        // the etag after which this process's latest epoch begins; 0 if it has started none
-	lostEtag   int64        // the highest etag that a peer has and the files lack; 0 if there is none
-	fork       *forkCommand // planned and not yet committed
+	nextID     string // the ID of the next epoch, if writerID has already announced it to another cluster
+	epochAfter int64  // the etag after which this process's latest epoch begins; 0 if it has started none
+	// the highest etag that a peer has, or a task has processed, and that the files lack; 0 if
+	// there is none
+	lostEtag int64
+	fork     *forkCommand // the repair of reused etags (see fork.go), if one is planned and not yet committed
 	// runFork is committing the fork
 	isForking bool
 	forked    chan struct{} // closed and replaced when a fork has committed
@@ -58,9 +60,10 @@ type epochGuard struct {
 	// database was opened.
 	sentExternally int64
 
-	// confirmed, attempted, sent and acknowledged are keyed by the peer's replica ID.
-	// the peer has nothing newer than the files, and no earlier session can still store a batch
-	// there
+	// The maps confirmed, attempted, sent and acknowledged are keyed by the peer's replica ID.
+	//
+	// confirmed is true for a peer that has nothing newer than this replica's files, and on which
+	// no earlier session can still store a batch.
 	confirmed    map[string]bool
 	attempted    map[string]bool  // the first handshake has ended, whatever the result
 	changed      chan struct{}    // closed and replaced when attempted grows
@@ -202,8 +205,9 @@ func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 //
 // Normally that is the position that the peer reports. If the peer has a position that neither the
 // files nor this process can account for, or knows a write beyond the last etag, this replica was
-// rolled back. verify then records the loss, plans a fork if etags were already reused, and returns
-// a position no later than etagAtOpen, so that everything written since is sent.
+// rolled back. verify then records the loss, and returns a position no later than etagAtOpen, so
+// that everything written since is sent. If etags were already reused, it also plans a fork, which
+// reissues those writes in a new epoch (see fork.go).
 func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown changevector.Vector) (bundle.Position, error) {
 	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil {

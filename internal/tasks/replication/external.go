@@ -42,14 +42,15 @@ type Session struct {
 	Address string
 	// Send and Receive are nil for a direction that is not allowed.
 	Send, Receive *Flow
-	// Delay holds changes back until they reach this age. To change it or any other field, end the
-	// session and start a new one.
+	// Delay makes this side hold back each change that it sends until the change reaches this age.
+	// To change Delay or any other field, end the session and start a new one.
 	Delay time.Duration
 	// Established, if set, is called once after a successful handshake.
 	Established func()
 }
 
-// PeerStatus is this node's view of the replication with one database outside the group.
+// PeerStatus is this node's view of the replication with one database outside the group, the peer.
+// Peer and Address are as in Session, and DatabaseID is the ID of the peer's group.
 type PeerStatus struct {
 	Peer, Address string
 	Database      string // name of the remote database
@@ -81,10 +82,10 @@ type Volume struct {
 	Contents, ContentBytes int64 // attachment contents
 }
 
-// SetLinks sets the database's external links, and discards the state of all others. Call it on
-// every node that has a replica, when the database opens and whenever its tasks change: each
-// replica retains tombstones for the destinations, and learns their progress from the other
-// replicas.
+// SetLinks sets the database's external links, and discards the state of any link that is not in
+// the list. Call it on every node that has a replica, when the database opens and whenever its
+// tasks change: each replica retains tombstones for the destinations, and learns their progress
+// from the other replicas.
 func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
 		s.opts.DB.Store().SetExternal(true)
@@ -106,7 +107,9 @@ func (s *Set) SetLinks(links []Link) {
 // selects the databases that send here without a local link. A sending link that is not a hub has
 // an entry even if its destination has never connected.
 func (s *Set) Peers(link string) (list []PeerStatus) {
-	_ = s.Measure() // if the database is closing, the previous samples are used
+	// Measure samples the last etag, from which Behind is computed. It fails if the database is
+	// closing, and the previous samples are then used.
+	_ = s.Measure()
 	state, localID := &s.external, s.opts.DB.ID()
 	var destinations []int // indexes in list of the peers that receive changes
 	state.mu.Lock()

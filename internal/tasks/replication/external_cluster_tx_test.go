@@ -47,10 +47,11 @@ func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 	})
 }
 
-// A single server is rolled back together with its Raft log, so its next transactions have indexes
-// that the other database has already seen.
+// A single server is rolled back together with its Raft log, so its next cluster-wide transactions
+// have Raft indexes that the other database has already seen.
 func TestExchange_KeepsClusterTxWithReusedIndex(t *testing.T) {
-	for _, reusedIndex := range []int64{8, 12, 20} { // below, at and above the last lost index
+	// below, at and above the Raft index of the last lost transaction, which is 12
+	for _, reusedIndex := range []int64{8, 12, 20} {
 		t.Run(fmt.Sprint("index ", reusedIndex), func(t *testing.T) {
 			withEnv(t, func(env *testEnv) {
 				t, x, y := env.t, env.addGroup(1), env.addGroup(1)

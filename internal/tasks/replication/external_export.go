@@ -14,19 +14,23 @@ type exporter struct {
 	*exchange
 	reader       externalReader
 	lastAck      externalAck // the latest acknowledgement
-	requestsSent int         // number of batches and offers sent
+	requestsSent int         // number of batches and offers (see sendOffer) sent
 	sentUpTo     int64       // etag at which the last batch ended
-	furthest     int64       // the result of readFurthest when the session began
+	// furthest is how far this replica had received the remote replica's feed, through any task,
+	// when the session began. Each batch carries it, so that the remote replica can detect that it
+	// was rolled back (see epochGuard.verifyExternal).
+	furthest int64
 	// allowedContents has one entry per unacknowledged batch or offer, oldest first, with the
-	// contents that its items refer to. The receiver may request only those of the oldest, so that
-	// it cannot obtain the attachments of documents outside its paths.
+	// contents that its items refer to. The receiver may request only the contents in the first
+	// entry, so that it cannot obtain the attachments of documents outside its paths.
 	allowedContents []map[blob.Hash]bool
 }
 
 func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
 
 // run waits for the receiver's first acknowledgement, which says where to resume, and then sends
-// changes until an error occurs.
+// changes until an error occurs. When it returns, it leaves the reader's pending checkpoints in the
+// peer, where the next session finds them.
 func (e *exporter) run(ctx context.Context) error {
 	select {
 	case e.lastAck = <-e.acks:
@@ -64,7 +68,8 @@ func (e *exporter) start() error {
 		return err
 	}
 	// The reader may skip changes without sending a batch, because the destination seems to have
-	// them. The mark of the hello lets a later session notice that the destination has lost them.
+	// them. Record the high-water mark from the destination's hello (see external_rollback.go), so
+	// that a later session notices if the destination has lost those changes.
 	if e.remoteHello.Mark != nil {
 		e.recordMark(*e.remoteHello.Mark)
 	}

@@ -12,9 +12,11 @@ import (
 )
 
 // A subscription or ETL task at the destination moves between replicas. It receives each external
-// change once, including old versions that arrive after the paths are widened. wantDelivered acts
-// as that task: it reads the change feed on the replica with the index owner, from where the
-// previous call stopped.
+// change once, including old versions that arrive after the paths are widened.
+//
+// wantDelivered acts as that task: it reads the change feed on sink.replicas[owner], from where the
+// previous call stopped. It also checks that the new position covers docs/199, the last of the
+// documents that arrive first.
 func TestExchange_ReceivedChangesReachFeedConsumersOnce(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(2)

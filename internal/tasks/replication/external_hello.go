@@ -19,8 +19,9 @@ const (
 )
 
 // hello is the first message of an external session. Both sides send it without waiting for the
-// other. Oldest and Newest are the range of protocol versions that its sender supports. Link, Send
-// and Receive come from its sender's Session.
+// other. Oldest and Newest are the range of protocol versions that its sender supports. Database,
+// GroupID, Replica and Tag identify the sender by its database name, group ID, replica ID and node
+// tag. Link, Send and Receive come from the sender's Session.
 type hello struct {
 	Oldest, Newest    int
 	Database, GroupID string

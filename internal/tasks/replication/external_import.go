@@ -26,8 +26,9 @@ type importer struct {
 	// depends on the task, the sending replica and the paths.
 	positionKey string
 	ack         externalAck
-	// unreplicated holds the stored positions that no second replica has yet. It keeps at most two:
-	// the newest, and the oldest, so that the safe position advances even while batches keep
+	// unreplicated holds the positions in the sender's feed whose changes this replica has stored,
+	// but no second replica of this group has yet. It keeps at most two: the newest, and the
+	// oldest, so that the safe position (externalAck.Safe) advances even while batches keep
 	// arriving.
 	unreplicated []pendingPosition
 
@@ -114,9 +115,11 @@ func (im *importer) recordPendingPosition() error {
 	})
 }
 
-// advanceSafe advances ack.Safe over the positions that a second replica now has, and reports
-// whether it moved. replicated is the local etag that such a replica has reached. The sender must
-// remain able to resend the changes after ack.Safe, because this replica may be lost.
+// advanceSafe advances ack.Safe over the positions whose changes a second replica now has, and
+// reports whether it moved. replicated is the local etag that such a replica has reached. The
+// sender must remain able to resend the changes after ack.Safe, because this replica may be lost.
+//
+// mutation.AckUnreplicated is a deliberate bug that only mutation tests enable.
 func (im *importer) advanceSafe(replicated int64) (advanced bool) {
 	for len(im.unreplicated) > 0 && (im.unreplicated[0].localEtag <= replicated || mutation.Is(mutation.AckUnreplicated)) {
 		im.ack.Safe, im.unreplicated, advanced = im.unreplicated[0].stored, im.unreplicated[1:], true
@@ -152,15 +155,18 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 	return h, items, nil
 }
 
-// applyBatch validates and stores a batch. A restricted sender may not name groups other than its
-// own as holders, and may not claim writes of this group's other replicas that have not arrived
-// here.
+// applyBatch validates and stores a batch. It takes two precautions with a restricted sender (see
+// isRestricted). It removes all holders but the sender's own group from the change vectors. It also
+// does not accept change vectors that name writes of this group's other replicas that have not
+// arrived here (see store).
 func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	h, items, err := decodeExternalBatch(body, im.inFlow)
 	if err != nil {
 		return err
 	}
-	// Lost writes in the batch would replace newer ones that have reused their etags.
+	// If this replica was rolled back, the batch may bring back writes that it has lost. They would
+	// replace the newer local writes that have reused their etags, so check for a rollback before
+	// storing the batch.
 	if err := im.set.epochs.verifyExternal(ctx, h.Furthest); err != nil {
 		return err
 	}
@@ -255,8 +261,10 @@ func (im *importer) fetch(
 
 // missingContents returns one attachment for each content that the sender has to transfer. A
 // restricted sender must transfer even a content that is stored here, unless the same document has
-// it already. Otherwise knowing a hash would give the sender access to the attachments of documents
-// that it may not see.
+// it already or the sender has transferred it in this session. Otherwise knowing a hash would give
+// the sender access to the attachments of documents that it may not see.
+//
+// mutation.TrustHash is a deliberate bug that only mutation tests enable.
 func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
 	store, listed := im.set.opts.DB.Store(), map[blob.Hash]bool{}
 	return wanted, im.set.opts.DB.View(func(tx *storage.ReadTx) error {

@@ -77,8 +77,9 @@ func TestExchange_SendsOnlyAllowedPaths(t *testing.T) {
 	})
 }
 
-// A sink normally does not even send its deletes to such a hub. At the end, a mock peer sends a
-// tombstone regardless, and the hub must ignore it.
+// The hub sets PreventDeletions for the changes that it receives. A sink normally does not even
+// send its deletes to such a hub. At the end, a mock peer sends a tombstone regardless, and the hub
+// must ignore it.
 func TestExchange_PreventsDeletions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(1)

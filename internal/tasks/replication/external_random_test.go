@@ -124,6 +124,9 @@ func (h *externalHistory) wantNoRefusal(task *externalTask) {
 	}
 }
 
+// step performs one random action. It disconnects a task, reconnects it between random nodes and
+// sometimes with a delay of 1 or 2 seconds, purges tombstones, removes revisions, or, most often,
+// performs an action within one group (see history.step).
 func (h *externalHistory) step() {
 	task, g := h.tasks[h.rng.IntN(len(h.tasks))], h.groups[h.rng.IntN(len(h.groups))]
 	switch n := h.rng.IntN(30); {

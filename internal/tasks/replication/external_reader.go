@@ -33,18 +33,22 @@ type externalReader struct {
 	// the etag up to which the feed has been read
 	at int64
 
-	resendUpTo   int64 // see exporter.beginResend
-	sendsOrigins bool  // the receiver can decode origins
+	// resendUpTo is set after a rollback of the destination. Up to this etag, the reader sends even
+	// the changes that list the destination as a holder.
+	resendUpTo   int64
+	sendsOrigins bool // the receiver can decode origins
 
-	hasLostWrite func(changevector.Vector) bool // see exchange.lostWritePredicate
+	// hasLostWrite reports whether a change vector includes a write that the remote replica made
+	// and then lost in a rollback.
+	hasLostWrite func(changevector.Vector) bool
 
 	pendingCheckpoints []feedCheckpoint // checkpoints that the reader has not reached yet, oldest first
 	passedCheckpoints  []feedCheckpoint // checkpoints that the reader has passed
 	checkpointedAt     time.Time
 
-	// The documents up to the etag backlogEnd are offered before they are sent (see
-	// exporter.sendOffer); it is 0 if there is no backlog to offer. The documents up to offeredUpTo
-	// have been offered so far.
+	// The documents up to the etag backlogEnd are offered before they are sent: the receiver is
+	// first asked which of them it already has (see exporter.sendOffer). backlogEnd is 0 if there
+	// is no backlog to offer. The documents up to offeredUpTo have been offered so far.
 	backlogEnd, offeredUpTo int64
 	present                 []int64 // ascending etags of offered documents that the receiver has
 
@@ -62,7 +66,7 @@ type sentRange struct {
 }
 
 // feedCheckpoint records what this replica had at one time: its own feed up to etag, and the feeds
-// of the other replicas up to the etags in others.
+// of the other replicas up to the etags in replicaPositions.
 type feedCheckpoint struct {
 	takenAt time.Time
 	etag    int64
@@ -72,9 +76,9 @@ type feedCheckpoint struct {
 	//
 	// A row that is written again moves to the end of the feed, so the reader may not have sent all
 	// rows that existed at the checkpoint. Their newer versions, up to needsEtag, may exist only on
-	// this replica. If it were lost, another replica that resumed from others would send neither
-	// version. The checkpoint therefore counts only once a second replica has the writes up to
-	// needsEtag.
+	// this replica. If this replica were lost, another one that resumed from its entry in
+	// replicaPositions would send neither version. The checkpoint therefore counts only once a
+	// second replica has the writes up to needsEtag.
 	needsEtag int64
 }
 
@@ -117,7 +121,10 @@ func (r *externalReader) next() (b batch, err error) {
 // returns errDelayed at the first change that is younger than r.delay.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
-	var txStart struct { // the state of the reader and the batch at the start of the current row's transaction
+	// txStart is the state at the start of the current row's transaction: the etag before the
+	// transaction, the size of the batch then, and the estimated time of the transaction's first
+	// row.
+	var txStart struct {
 		before       int64
 		items, bytes int
 		writtenAt    time.Time
@@ -165,6 +172,8 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 	return ended, err
 }
 
+// allowContents adds the hashes of the item's attachments to r.contents, which entitles the
+// receiver to request them (see exporter.allowedContents).
 func (r *externalReader) allowContents(item *bundle.Item) {
 	if r.contents == nil {
 		r.contents = map[blob.Hash]bool{}
@@ -174,6 +183,9 @@ func (r *externalReader) allowContents(item *bundle.Item) {
 	}
 }
 
+// shouldSend reports whether the flow allows c, and the destination may lack it. The destination is
+// known to have c if it said so in response to an offer, or if c was sent under an earlier list of
+// paths.
 func (r *externalReader) shouldSend(c *bundle.Change) bool {
 	id := c.DocumentID()
 	if _, isPresent := slices.BinarySearch(r.present, c.Etag); isPresent || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.IsDelete() {
@@ -191,6 +203,8 @@ func (r *externalReader) checkpointInterval() time.Duration {
 // addCheckpoint records a checkpoint at the etag last, unless the previous one is too recent. If
 // nothing was written since the newest pending checkpoint, it updates that checkpoint instead. If
 // checkpointsMax are pending, it replaces the newest.
+//
+// mutation.UseSenderEtagForReplicas is a deliberate bug that only mutation tests enable.
 func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	now := r.set.opts.Now()
 	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
@@ -215,7 +229,8 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 }
 
 // passCheckpoints moves the checkpoints that the reader has reached from pendingCheckpoints to
-// passedCheckpoints. last is the last etag of the current snapshot.
+// passedCheckpoints. If that list already has more than inFlightMax entries, each new one replaces
+// the newest. last is the last etag of the current snapshot.
 func (r *externalReader) passCheckpoints(last int64) {
 	for len(r.pendingCheckpoints) > 0 && r.pendingCheckpoints[0].etag <= r.at {
 		checkpoint := r.pendingCheckpoints[0]
@@ -228,10 +243,13 @@ func (r *externalReader) passCheckpoints(last int64) {
 }
 
 // positions returns the destination's position in the feed of each replica of this group, by
-// replica ID. safe is the etag up to which the destination safely has this replica's feed.
-// replicated is the etag up to which a second replica of this group has this replica's writes. The
-// positions of the other replicas come from the latest passed checkpoint that both etags cover, and
-// are missing if there is none. positions removes that checkpoint and the earlier ones.
+// replica ID. safe is the etag up to which the destination has this replica's feed, on two of its
+// replicas if it has more than one (see externalAck.Safe). replicated is the etag up to which a
+// second replica of this group has this replica's writes.
+//
+// The positions in the feeds of the other replicas come from the latest passed checkpoint whose
+// etag is at most safe and whose needsEtag is at most replicated. They are missing if there is no
+// such checkpoint. The call removes that checkpoint and the earlier ones.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {

@@ -11,6 +11,9 @@ import (
 // A document is recreated in a group that has purged its tombstone. The other group still has the
 // tombstone, which the new change vector does not contain. The new document must replace that
 // tombstone without a conflict, which would show in a dump as " version " lines or as a revision.
+//
+// In the names of the subtests, the source is x, which recreates the document, and the destination
+// is y.
 func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 	wantBody := func(t *testing.T, g *group, want string) {
 		t.Helper()

@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A cluster-wide transaction writes several documents, and the text of the first one's version (see
-// changevector.Vector.Version) is a prefix of the text of the others' versions. Sending their
-// revisions twice must not duplicate any.
+// The receiver recognizes a revision that it already has by a prefix search for the text of its
+// version (see changevector.Vector.Version). A cluster-wide transaction writes several documents,
+// and the text of the first one's version is a prefix of the text of the others' versions, so that
+// search also finds revisions of other documents. Sending the revisions twice must still not
+// duplicate any.
 func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(1)

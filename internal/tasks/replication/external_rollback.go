@@ -8,16 +8,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A destination outside the group may come back with older files. It then lacks changes that it has
-// acknowledged, and also its own writes that it has sent here. To detect this, each side reports
-// its high-water mark: the last etag that its replica has written or received in each epoch. If a
-// hello has a lower mark than an earlier message, the destination's progress is reset.
+// A destination outside the group may be rolled back, that is, restart with older files. It then
+// lacks changes that it has acknowledged, and also its own writes that it has sent here. To detect
+// this, each side reports its high-water mark: the last etag that its replica has written or
+// received in each epoch. If a hello has a lower mark than an earlier message of the same replica,
+// the destination's progress is reset.
 //
-// Marks also arrive with the batches that the destination sends over other links. Such a batch may
-// have been sent after the hello and still arrive before it, so a higher etag in the replica's
-// current epoch proves nothing. An epoch that has ended cannot grow, however, so a higher etag in
-// such an epoch proves a loss. The hello names the current epoch (hello.Writer) so that the two
-// cases can be told apart.
+// Marks also arrive with the batches that the destination sends over other links, and thus on other
+// connections. Such a batch may have been sent after the hello and still arrive before it. If the
+// batch's mark is higher than the hello's in the remote replica's current epoch, that therefore
+// proves nothing. An epoch that has ended cannot grow, however, so if the batch's mark is higher in
+// such an epoch, the remote replica has lost writes. The hello names the current epoch
+// (hello.Writer) so that the two cases can be told apart.
 
 // highWaterMark returns this replica's high-water mark, encoded as a change vector.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
@@ -25,7 +27,9 @@ func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
 	return extractMark(known, s.opts.Tag, s.opts.DB.ID()).String(), err
 }
 
-// extractMark returns the entries of v that belong to the high-water mark of a replica.
+// extractMark returns the entries of v that belong to the high-water mark of a replica: for each of
+// its epochs, the entry for its own writes, and the entry for the changes that it has received from
+// other groups.
 func extractMark(v changevector.Vector, tag, replica string) changevector.Vector {
 	return changevector.Merge(v.OfReplica(tag, replica), v.OfReplica(changevector.ReceivedTag, replica))
 }
@@ -51,7 +55,9 @@ func (x *exchange) lostWritePredicate() func(changevector.Vector) bool {
 }
 
 // detectRollbackLocked checks whether the hello of x shows that the destination p has lost changes.
-// If so, it counts a rollback and resets the progress of p to the start of the feed.
+// That is the case if the hello's mark does not cover the mark that the same replica has reported
+// earlier (p.Marks), or if the marks from other links (p.Received) include a lost write. It then
+// counts a rollback and resets the progress of p to the start of the feed.
 func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	if x.remoteHello.Mark == nil || len(p.Streams) == 0 {
 		return
@@ -111,10 +117,11 @@ func mergeMarks(marks *string, text string) bool {
 	return true
 }
 
-// beginResend prepares the exporter for a destination that was rolled back and has not caught up
-// since. Up to the etag last, the reader then sends even the changes that list the destination as a
-// holder, because it may have lost them. If tombstones that the destination needs again have been
-// purged, beginResend sets MissedDeletes.
+// beginResendIfRolledBack prepares the exporter for a destination that was rolled back and has not
+// caught up since, and does nothing for any other destination. Up to the etag last, the reader then
+// sends even the changes that list the destination as a holder, because the destination may have
+// lost them. If it has documents, and tombstones that it needs again have been purged,
+// MissedDeletes is set.
 func (e *exporter) beginResend(last int64) error {
 	var needed bool
 	e.updatePeer(func(p *peer) { needed = p.Resent < e.rollbacks })
@@ -163,8 +170,12 @@ func (x *exchange) readFurthest() (etag int64, err error) {
 // task was created, those files show no sign of a destination. The replica therefore continues its
 // epoch, and reuses etags that the destination has received. At the next session in either
 // direction, the destination reports a position that this process has not sent. The replica then
-// forks at the etag that its files had when they were opened, and verifyExternal returns errForked.
-// The fork starts an epoch, so false reports can cause only one fork while the database is open.
+// forks (see fork.go) at the etag that its files had when they were opened, and verifyExternal
+// returns errForked.
+//
+// The check applies only while the replica continues the epoch of its files, and a fork starts a
+// new epoch. A destination that reports false positions can therefore cause only one fork while the
+// database is open.
 func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 	opts := &g.set.opts
 	if position == 0 || opts.Epochs == nil || g.isNew || len(g.set.linkedReplicas()) > 0 || !opts.Epochs.Allowed() {
@@ -181,8 +192,8 @@ func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 	return g.runFork(ctx)
 }
 
-// endResend records that the destination has caught up, once the etag safe covers all changes that
-// had to be resent.
+// endResendIfComplete records that the destination has caught up after a rollback, if the etag safe
+// covers all changes that had to be resent.
 func (e *exporter) endResend(safe int64) {
 	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {
 		e.reader.resendUpTo = 0

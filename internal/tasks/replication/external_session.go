@@ -25,8 +25,9 @@ type exchange struct {
 	// rollbacks is peer.Rollbacks at the start of the session. If that count grows later, the
 	// progress of this session is obsolete and is not recorded.
 	rollbacks int
-	// forked is closed when the local replica forks. The session must then end, because its hello
-	// claims writes that the replica has lost, and the other side would not send them.
+	// forked is closed when the local replica forks, which repairs it after a rollback (see
+	// fork.go). The session must then end, because its hello claims writes that the replica has
+	// lost, and the other side would not send them.
 	forked <-chan struct{}
 
 	acks            chan externalAck // to the exporter; capacity acksMax
@@ -69,7 +70,8 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout), forked: s.epochs.nextFork(),
 		acks: make(chan externalAck, acksMax), requests: make(chan message, inFlightMax), chunks: make(chan message),
 	}
-	closeConn := func() { _ = x.conn.Close() } // the session's error gives the cause
+	// An error from Close is ignored, because the session's own error says why it ended.
+	closeConn := func() { _ = x.conn.Close() }
 	if !s.external.addGoroutine() {
 		closeConn()
 		return s.ctx.Err()

@@ -21,7 +21,7 @@ type externalState struct {
 	hasReceived bool // the database contained external changes when it was opened
 
 	mu sync.Mutex // guards the fields below, and all fields of the peers
-	// by name; nil until SetLinks is called
+	// the external links, by name; nil until SetLinks is called
 	links            map[string]Link
 	peers            map[string]*peer // by key; nil until loaded
 	removed          []string         // keys of removed peers whose records are still stored
@@ -40,7 +40,7 @@ type peer struct {
 	isChanged  bool            // the destination record has changed since it was last published
 	publishSeq int64           // value of externalState.published when it was last published
 	record     json.RawMessage // the last published record
-	isStored   bool            // the field record has been written to the database
+	isStored   bool            // the last published record has been written to the local database
 
 	// sessions is the number of open sessions on this node. The fields from here to lastReceived
 	// are reported in PeerStatus.
@@ -56,6 +56,8 @@ type peer struct {
 	storedEtag  int64
 	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
+	// heldTombstones is the number of tombstones that the peer has not received. isOverdue is set
+	// if that number exceeds Options.HeldTombstonesMax, so that they are no longer retained.
 	heldTombstones int64
 	isOverdue      bool
 	// safeToPurge is the etag up to which, at the last check, tombstones had been delivered or were
@@ -89,7 +91,8 @@ func (e *externalState) loadLocked() error {
 	return err
 }
 
-// addGoroutine registers a session that Close must wait for. It returns false after Close.
+// tryRegisterSession adds a session to e.running, so that Set.Close waits for it. It returns false
+// after Close.
 func (e *externalState) addGoroutine() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -178,8 +181,10 @@ func (e *externalState) endSession(x *exchange, cause error, canceled bool) {
 	}
 }
 
-// resume makes the stream for paths the current one. It returns that stream's position in this
-// replica's feed, and the ranges that earlier streams have covered.
+// resume makes the stream for paths the current one; a stream is the progress of a destination for
+// one list of paths. The current stream is the one with the latest Began, so resume sets that time
+// to now, or just after the previous stream's if the clock is not ahead of it. It returns the
+// stream's position in this replica's feed, and the ranges that earlier streams have covered.
 func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []sentRange) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

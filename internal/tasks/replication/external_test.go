@@ -61,8 +61,9 @@ func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 	}
 }
 
-// The documents letters/1 and offsets/1 are in bookkeeping collections, which must not leave the
-// cluster. The content that both attachments share must be transferred once.
+// The documents letters/1 and offsets/1 are in collections in which the cluster's tasks keep their
+// state (see docstore.IsBookkeeping), so they must not leave the cluster. The content that both
+// attachments share must be transferred once.
 func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(2)
@@ -210,9 +211,9 @@ func TestExchange_ResumesFromAnyNode(t *testing.T) {
 		settle()
 		task.wantRows(7, 0)
 
-		// A is still partitioned, and sends its 20 writes while B writes docs/8. The position that
-		// A reaches must not count as a position in B's feed, or B would skip docs/8 when it takes
-		// over.
+		// Node A of x (replicas[0]) is still partitioned, and sends its 20 writes while node B of x
+		// (replicas[1]) writes docs/8. The position that A reaches must not count as a position in
+		// B's feed, or B would skip docs/8 when it takes over.
 		task.connect(0, 0)
 		for range 20 {
 			x.replicas[0].put(t, "docs/7", `{}`)
@@ -249,8 +250,8 @@ func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
 	})
 }
 
-// A sender without saved progress, as after a takeover, offers a large backlog before sending it,
-// and skips the rows that the destination already has.
+// A sender without saved progress, as after a takeover, first asks the destination which documents
+// of a large backlog it already has (an offer), and skips those documents.
 func TestExchange_SkipsBacklogThatDestinationAlreadyHas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes several batches")

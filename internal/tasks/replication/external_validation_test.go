@@ -28,7 +28,7 @@ type mockPeer struct {
 	batches int
 }
 
-// mockHello is the hello message of a mockPeer, which offers to send and receive all documents.
+// mockHello is the hello message of a mockPeer, which allows sending and receiving all documents.
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
 // mockVector is the change vector of a write by the mockPeer. Between groups, writes have the tag
@@ -119,10 +119,14 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 }
 
 // A sink that is limited to mine/* sends invalid batches, each of which must be refused as a whole,
-// with an error that contains want. It then tries to obtain the content of an attachment of
-// secret/1, first by requesting its hash, and then by attaching that hash to a document of its own.
-// The last batch is accepted, but the hub must drop the attachment and the document in a
-// bookkeeping collection, and must not adopt the sink's huge etag.
+// with an error that contains want. It also sends each kind of item for the document secret/2; the
+// group in the variable other only serves to produce those items.
+//
+// The sink then tries to obtain the content of an attachment of secret/1, first by requesting its
+// hash, after the empty acknowledgement with which a receiver begins, and then by attaching that
+// hash to a document of its own. The last batch is accepted, but the hub must drop the attachment
+// and the document in a bookkeeping collection (see docstore.IsBookkeeping), and must not adopt the
+// sink's huge etag.
 func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, other := env.t, env.addGroup(2), env.addGroup(1)

@@ -19,7 +19,7 @@ import (
 func (s *session) feedStep(ctx context.Context) error {
 	pacer, r := s.set.opts.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
-	// the mentor may have changed during the pause
+	// The cluster may have designated another mentor while pace was waiting.
 	if err := errors.Join(ctx.Err(), s.checkMentoring()); err != nil {
 		return err
 	}

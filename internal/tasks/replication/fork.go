@@ -10,11 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A virtual machine that is reverted together with its memory does not open its databases again, so
-// nothing starts an epoch before it writes, and it reuses etags. Its connections break, though, and
-// in the next handshake the peer reports a position that the process never sent. The replica then
-// forks: it ends its epoch at the last position that the peer had acknowledged, and reissues what
-// it has written since as writes of a new epoch, which the peers accept as new.
+// In this file, a peer is another replica of the same group.
+//
+// A virtual machine that is reverted together with its memory loses the writes that it made after
+// its snapshot. It does not open its databases again, so nothing starts an epoch before it writes,
+// and it reuses the etags of the lost writes. Its connections break, though, and in the next
+// handshake the peer reports a position that the process never sent. The replica then forks: it
+// ends its epoch at the last position that the peer had acknowledged, and reissues what it has
+// written since as writes of a new epoch, which the peers accept as new.
 
 // errForked ends a session whose handshake is based on the replica's state before a fork. The next
 // attempt starts from the new state.

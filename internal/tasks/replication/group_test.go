@@ -31,7 +31,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// testReplica is one replica of the database "db", on its own node.
+// testReplica is one replica of the database "db", on its own node. The field index is its position
+// in group.replicas.
 type testReplica struct {
 	tag      string
 	index    int
@@ -48,13 +49,13 @@ type testReplica struct {
 	handsOver    bool
 	requests     atomic.Uint64                      // number of client requests that the node has served
 	caughtUpFrom atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
-	// Options.Keys, from the next start on
+	// Options.Keys, which encrypts the replication traffic, from the next start on
 	keys          func() *crypt.ExternalKeys
 	contentSource atomic.Pointer[database.DB] // the database from which SendContent reads
 }
 
 // replicaID returns a valid database ID that is derived from i. A group uses idBase plus the index
-// of a replica for that replica, idBase+100 for the database, and idBase+200 for cluster-wide
+// of a replica for that replica, idBase+100 as the group ID, and idBase+200 for cluster-wide
 // transactions.
 func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 
@@ -71,7 +72,7 @@ type group struct {
 	links             []replication.Link
 	// if nil, all replicas are regular members
 	mentoring func(from, to string) replication.Mentoring
-	// optionally wraps each node's network
+	// optionally wraps each node's network; number is the replica's position in replicas
 	wrapNetwork func(number int, n transport.Network) transport.Network
 	// configure, if set, is applied to each replica when it opens.
 	configure func(*docstore.Store)
@@ -82,7 +83,8 @@ func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
 	return (&group{t: t, configure: configure, heldTombstonesMax: 1e6}).open(n)
 }
 
-// open starts n replicas.
+// open starts n replicas. It copies initialFiles by simulating a power cut in the first crash mode,
+// memfs.SyncedOnly.
 func (g *group) open(n int) *group {
 	g.t.Helper()
 	for i := range n {
@@ -98,7 +100,8 @@ func (g *group) open(n int) *group {
 	return g
 }
 
-// start opens a replica, and starts replicating with the others.
+// start opens a replica, and starts replicating with the others. The transport addresses nodes by
+// Raft ID, which is 1 for the tag A, 2 for B, and so on.
 func (g *group) start(r *testReplica) {
 	g.t.Helper()
 	var encryption *storage.Encryption

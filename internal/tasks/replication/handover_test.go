@@ -86,8 +86,8 @@ func TestSet_LaterDeleteWinsOverHandedOverWrite(t *testing.T) {
 	})
 }
 
-// A and B restart without C as a member. If they kept the change feed consumers of their links to
-// C, they could not purge the tombstone.
+// A and B restart without C as a member; the call of setTombstoneLimit only serves to restart them.
+// If they kept the change feed consumers of their links to C, they could not purge the tombstone.
 func TestSet_RemovesConsumersOfMembersThatLeftWhileClosed(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		g.wantSame()

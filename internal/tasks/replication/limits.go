@@ -35,8 +35,9 @@ const (
 	handshakeWaitMax = time.Second
 	// epochGapMin is how many etags an epoch skips if the clock is behind the etags already used.
 	// Epochs normally start at the time in microseconds, and 2^20 microseconds are about a second,
-	// so the clock can catch up. The lag estimate and the throttle assume that a difference of
-	// etags at least this large contains the start of an epoch, and so is not a number of changes.
+	// so the gap adds only a second to the time that the clock needs to overtake the etags. The lag
+	// estimate and the throttle assume that a difference of etags at least this large contains the
+	// start of an epoch, and so is not a number of changes.
 	epochGapMin = 1 << 20
 	// epochClockMax caps the clock value from which an epoch takes its first etag, because etags
 	// sent between groups must stay below 2^52. Read as Unix microseconds, it is in the year 2103.
@@ -62,7 +63,7 @@ const (
 	// converts a limit on the items of a batch into a limit on the rows scanned for it.
 	skippedRowsPerItem = 8
 
-	// A node counts as busy if it serves busyRequests within loadWindow. That is 20 per second,
+	// A node counts as busy if it serves busyRequests within busyWindow. That is 20 per second,
 	// more than monitoring causes.
 	busyRequests = 4
 	loadWindow   = 200 * time.Millisecond
@@ -107,8 +108,8 @@ const (
 const (
 	// PathsMax limits the paths in one list.
 	PathsMax = 256
-	// peersMax limits the databases that a link tracks. Beyond it, the least recently seen one is
-	// evicted, and receives everything again when it returns.
+	// peersMax limits the databases that one Link tracks. Beyond it, the least recently seen
+	// database is evicted, and receives everything again when it returns.
 	peersMax = 4096
 	// marksPerDestinationMax bounds the change vector entries in a destination's merged high-water
 	// marks. The mark of one replica has at most ten entries.
@@ -121,8 +122,8 @@ const (
 	externalIdleTimeout = 30 * time.Second
 	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
-	// aheadWaitMax is how long an external batch that contains a write of another replica of this
-	// group waits for that write to arrive directly.
+	// aheadWaitMax is how long an external batch waits if its change vectors name a write of
+	// another replica of this group that has not arrived here yet (see importer.store).
 	aheadWaitMax = 3 * relayDelay
 	// progressInterval is how often new progress is stored and shared with the other replicas.
 	// Without progress, a destination's record is refreshed every seenInterval.
@@ -130,8 +131,8 @@ const (
 	seenInterval     = time.Minute
 
 	// controlBytesMax limits every message other than a batch, externalHeaderBytesMax the header of
-	// a batch, refusalBytesMax the retained part of a refusal, and nameBytesMax each name in a
-	// hello.
+	// a batch, and nameBytesMax each name in a hello. refusalBytesMax is the length to which
+	// sanitize truncates text from the other side, such as the reason for a refusal.
 	controlBytesMax        = 2 << 20
 	externalHeaderBytesMax = 1 << 10
 	refusalBytesMax        = 1 << 10

@@ -39,10 +39,11 @@ type link struct {
 // LinkState is the status of the link to one other replica, the receiver. Its etags are those of
 // the local replica.
 //
-// Confirmed and Durable both describe this replica's own writes. Confirmed is the position in the
-// change feed that the receiver has acknowledged, and advances with every batch. Durable comes from
-// the receiver's known vector, which advances only with a batch that reaches the end of the feed: a
-// row that is written again moves to that end, so until then an earlier write may still be missing.
+// Acknowledged and Durable both describe this replica's own writes. Acknowledged is the position in
+// the change feed that the receiver has acknowledged, and advances with every batch. Durable comes
+// from the receiver's known vector, which advances only with a batch that reaches the end of the
+// feed: a row that is written again moves to that end, so until then an earlier write may still be
+// missing. The receiver is said to have confirmed the writes up to Durable.
 type LinkState struct {
 	Member
 	Connected  bool
@@ -55,7 +56,7 @@ type LinkState struct {
 	CaughtUpTo int64     // the receiver has all changes up to this etag, including those of other replicas
 	Relayed    int64     // the receiver needs no relayed changes from this node up to this etag
 	IsRelaying bool      // this node relays the changes of other replicas without much delay
-	// the changes after Confirmed
+	// the changes after Acknowledged
 	Behind         Lag
 	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
 	Overdue        bool  // the receiver has been offline for so long that no tombstones are retained for it
@@ -174,7 +175,8 @@ type session struct {
 	acks            chan ack   // capacity inFlightMax
 	readErr         chan error // capacity 1
 	inFlight        int        // unacknowledged batches and offers
-	peerKnown       changevector.Vector
+	// peerKnown is the receiver's known vector, from the handshake or its last acknowledgement.
+	peerKnown changevector.Vector
 	// knownChanged comes from Set.nextKnownChange. It is obtained before a batch is read, so that
 	// no wakeup is lost.
 	knownChanged  <-chan struct{}
@@ -204,7 +206,8 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	} else if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // the session's error gives the cause
+	// An error from Close is ignored, because the session's own error says why it ended.
+	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	sealed, response, outdated, err := l.handshake(ctx, conn)
 	if sealed != nil {
@@ -399,7 +402,9 @@ func (s *session) handleAck(a ack) error {
 	}
 	s.deliveredEtag = min(a.To.Own, a.To.Relayed)
 	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.deliveredEtag })
-	s.confirm(known) // Do this last, because it wakes the bulk loads that wait for Confirmed.
+	// Do this last, because it wakes the bulk loads that wait for LinkState.Acknowledged to
+	// advance.
+	s.confirm(known)
 	return nil
 }
 

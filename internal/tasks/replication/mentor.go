@@ -140,6 +140,7 @@ type turnResult uint8
 const (
 	turnGranted   turnResult = iota
 	turnNotNeeded            // the replica has caught up, so all sources may send
+	// turnVacant means that the turn is available, but the source did not ask to take it.
 	turnVacant
 	turnOccupied
 )
@@ -194,8 +195,9 @@ func (t *mentorTurn) recordBatch(r *receiver, complete bool) {
 	t.updateIfHolder(r, func() { t.complete, t.partial = complete, !complete })
 }
 
-// release ends r's turn. Sources that connect afterwards have to request the turn again, because
-// the replica may have been partitioned in the meantime.
+// release ends r's turn. It also clears complete, so that a source that connects afterwards no
+// longer gets turnNotNeeded: the replica may have been partitioned in the meantime, and may need a
+// mentor again.
 func (t *mentorTurn) release(r *receiver) {
 	t.updateIfHolder(r, func() { t.holder, t.complete = nil, false })
 }

@@ -17,8 +17,9 @@ import (
 // replica catches up.
 const docsPerMember = 400
 
-// prepareCatchUp makes A and B write while C is partitioned, and marks C as a new replica. It
-// returns a pointer through which the test can change C's mentor. C remains partitioned.
+// prepareCatchUp marks C as a new replica, and makes A and B write while C is partitioned. It calls
+// setTombstoneLimit only to restart the replicas, so that g.mentoring takes effect. It returns a
+// pointer through which the test can change C's mentor. C remains partitioned.
 func (g *group) prepareCatchUp(initialMentor string) *atomic.Pointer[string] {
 	var mentor atomic.Pointer[string]
 	mentor.Store(&initialMentor)

@@ -14,7 +14,8 @@ const (
 	ContentService = "replicate/contents" // attachment contents
 )
 
-// Message kinds. See docs/format/cluster-connections.md.
+// Message kinds. See docs/format/cluster-connections.md. External replication uses some of the same
+// kinds, with openKind for its hello; see docs/format/external-replication.md.
 const (
 	openKind = iota + 1
 	acceptKind
@@ -76,8 +77,9 @@ type batchHeader struct {
 	Settled string `json:",omitempty"` // change vector of the writes that all replicas have
 	// Complete means that with this batch, the receiver has everything that the source had when it
 	// connected.
-	Complete bool   `json:",omitempty"`
-	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
+	Complete bool `json:",omitempty"`
+	// the sender's high-water mark (see external_rollback.go); only between groups
+	Mark string `json:",omitempty"`
 	// Furthest is the highest position in the receiver's own feed that the sender has stored, from
 	// tasks in the opposite direction. It is sent only between groups.
 	Furthest int64 `json:",omitempty"`

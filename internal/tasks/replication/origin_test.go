@@ -128,8 +128,11 @@ func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
 	})
 }
 
-// The source never learns that its expiration has lost, and completes the delete. That takes two
-// purges: the first completes the tentative delete, and the second removes the tombstone.
+// An expiration is a tentative delete: it writes a tombstone, but leaves the document's extensions
+// stored in case a concurrent version wins (see docstore/tentative.go). Replication runs only from
+// x to y, so x never learns that its expiration has lost against the update on y, and completes the
+// delete. That takes two purges: the first deletes the extensions, and the second removes the
+// tombstone. y must keep the document with its extensions.
 func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)

@@ -31,9 +31,9 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 }
 
 // pace blocks until the next step of feeding the replica on the node with the given tag is due, or
-// ctx ends. It reports whether the node is busy, in which case the step should send only a small
-// batch. If client writes are waiting for that replica to catch up (see isNeededForWrites), pace
-// returns false at once.
+// ctx ends. It reports whether this node, the mentor's, is busy, in which case the step should send
+// only a small batch. If client writes are waiting for that replica to catch up (see
+// isNeededForWrites), pace returns false at once.
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.opts.Pacer != nil && !s.isNeededForWrites(tag) {
 		pause, busy := s.opts.Pacer.reserve()

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// The random IDs have few characters, so that they often collide. These include both cases of a
-// letter, and characters that sort before and after "*".
+// The random IDs are made of only five characters, so that they often collide. The characters
+// include both cases of a letter, one that sorts before "*" and some that sort after it.
 func TestPaths_IntersectMatchesModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	randomID := func() (text string) {

@@ -13,11 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// externalPrefix, followed by the name of a link, names the link's change feed consumer.
+// externalPrefix, followed by the name of a Link, names the Link's change feed consumer. Followed
+// by a digest, it is the key of a stored position in the feed of a database outside the group (see
+// importer.positionKey and exchange.furthestKey).
 const externalPrefix = "external/"
 
 // peerTracker is the goroutine that publishes and stores this replica's records of external
-// destinations, and retains tombstones for them. It runs while any link sends.
+// destinations, and retains tombstones for them. It runs while any link sends. In this file, a link
+// is always an external Link.
 type peerTracker struct {
 	*externalState
 	consumers map[string]*database.Consumer // by link name

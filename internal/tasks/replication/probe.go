@@ -67,8 +67,8 @@ func (r *receiver) probeExtensions(ctx context.Context, conn *sealedConn, settle
 // end.
 type probeReader func(tx storage.Tx, from []byte) (probe bundle.Probe, next []byte, err error)
 
-// sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends
-// empty probes too, which show the source that the receiver is making progress.
+// sendProbes sends all probes that read returns, and removes the data that the source lacks. It
+// sends empty probes too, which show the source that the receiver is making progress.
 func (r *receiver) sendProbes(ctx context.Context, conn *sealedConn, read probeReader) error {
 	db := r.set.opts.DB
 	var next []byte

@@ -170,9 +170,10 @@ func TestCensus_ProbesAllSegments(t *testing.T) {
 	})
 }
 
-// C is rolled back to before two series lost their raw entries. A user deleted the entries of
-// "Deleted", so its rollup must be gone too. The entries of "Expired" exceeded their retention
-// time, so its rollup must stay.
+// C is rolled back to before two series lost their raw entries. Each series has a rollup, which is
+// named after the series with the suffix "@Minute". A user deleted the entries of "Deleted", so its
+// rollup must be gone too. The entries of "Expired" exceeded their retention time, so its rollup
+// must stay.
 func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Sensors":{
 		"RawPolicy":{"RetentionTime":{"Value":3600,"Unit":"Second"}},

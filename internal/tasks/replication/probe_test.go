@@ -55,6 +55,8 @@ func (g *group) runOutage(change, recreate func()) string {
 	return g.wantSame()
 }
 
+// wantDumpContains checks that got, a result of testReplica.dump, contains every string in present
+// and none in absent.
 func wantContent(t *testing.T, got string, present, absent []string) {
 	t.Helper()
 	for _, text := range present {

@@ -66,6 +66,9 @@ func (s *Set) AwaitMajority(ctx context.Context, writes database.Writes) error {
 // may itself still lack a majority. Such a command therefore also waits for everything that this
 // replica has received from the current replicas. In a group of up to three, that adds no delay,
 // because this replica and the author of the write are already a majority.
+//
+// If the command was a retry that was answered from a receipt, requiredPositions first waits until
+// this replica has the earlier attempts (writes.Replayed), and includes them in the result.
 func (s *Set) requiredPositions(ctx context.Context, writes database.Writes) ([]changevector.Entry, error) {
 	db := s.opts.DB
 	tag, id := db.Store().LastWriter()

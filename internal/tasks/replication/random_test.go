@@ -38,7 +38,8 @@ func (h *history) pick(list ...string) string { return list[h.rng.IntN(len(list)
 func (h *history) randomID() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
 
 // randomWrite returns a random write and its description. The write may be rejected if the document
-// does not exist.
+// does not exist. The two schedules are expiration and refresh. The names of attachments and
+// counters include both "a" and "A", which collide because names are case-insensitive.
 func (h *history) randomWrite() (string, database.Command) {
 	if h.runsSchedules && h.rng.IntN(6) == 0 {
 		schedule := docstore.Schedule(h.rng.IntN(2))

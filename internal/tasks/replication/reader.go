@@ -38,7 +38,10 @@ type reader struct {
 	caughtUpTo             int64
 	sentKnown, sentSettled string // the vectors last sent
 
-	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
+	// applied is the change vector of the cluster-wide transactions that all replicas have applied
+	// (see Set.SetAppliedTransactions). The session sets it before the snapshot of the next batch
+	// is opened.
+	applied     string
 	sentApplied string // the last batchHeader.Transactions
 
 	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
@@ -197,8 +200,9 @@ func isClusterTxOnly(v changevector.Vector) bool {
 
 // isHiLo reports whether a change is a HiLo document, which records the ranges of IDs that were
 // issued to clients. These are relayed without delay, so a batch that is marked Complete includes
-// them even if they were rewritten after the session began. The receiver relies on that when, after
-// catching up, it issues HiLo ranges under its ordinary node tag again.
+// them even if they were rewritten after the session began. The receiver relies on that: until it
+// has caught up, it adds random letters to the node tag in the IDs that it issues, and afterwards
+// it assumes that it knows all earlier ranges (see server.Server.HiLoTag).
 func isHiLo(c *bundle.Change) bool {
 	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
 }
@@ -291,8 +295,10 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	if err != nil {
 		return err
 	}
-	// The settled vector must arrive no later than the rows, because a document may have been
-	// recreated after its tombstone was purged.
+	// The settled vector must arrive no later than the rows. A document may have been recreated
+	// after this replica purged its tombstone, so that the new change vector does not contain the
+	// tombstone's. A receiver that still has the tombstone disregards it only if it knows that the
+	// tombstone is settled (see docstore.Store.Apply).
 	if text := settled.String(); text != r.sentSettled {
 		r.sentSettled, b.Settled = text, text
 	}

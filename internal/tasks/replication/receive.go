@@ -121,8 +121,10 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 		}
 		local, err := readVectors(tx, db.Store())
 		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(peerSettled)
-		// A known vector with only this replica's entries means that it restarted during its
-		// initial catch-up, so it may have documents from an earlier mentor.
+		// The known vector gets the entries of other replicas only when the initial catch-up is
+		// complete. If it has only this replica's own entries, the replica has restarted during
+		// that catch-up. It may then have documents from an earlier mentor, although mentorTurn,
+		// which is kept only in memory, does not show that.
 		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.opts.Tag, db.ID())) == len(local.known)
 		response.Partial = r.isMentor && (hasOnlyItself || r.set.mentorTurn.isPartial())
 		return err
@@ -226,8 +228,8 @@ func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) er
 	return r.set.advanceSettled(ctx, cmd.Out)
 }
 
-// fetch fetches the contents that this replica lacks. lost has the hashes that the source no longer
-// has, because their documents have changed since.
+// fetch fetches the contents that this replica lacks. lost has the hashes of the contents that the
+// source no longer has, because their documents have changed since.
 func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items []bundle.Item) (contents map[blob.Hash]*bundle.Content, lost map[blob.Hash]bool, err error) {
 	contents, lost = map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
 	for i := range items {

@@ -29,8 +29,9 @@ func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	return etag, live, s.confirmed
 }
 
-// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached. It
-// returns math.MaxInt64 if no replica is live.
+// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached. A
+// replica is live if it is connected and not being fed by a mentor. ReplicatedToAll returns
+// math.MaxInt64 if no replica is live.
 func (s *Set) ReplicatedToAll() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -26,7 +26,11 @@ func (r *testReplica) snapshot() *memfs.FS {
 }
 
 // rollBack restarts a replica on a copy of the files in snapshot, so that the replica loses every
-// write that it made or received since the snapshot was taken.
+// write that it made or received since the snapshot was taken. With a snapshot taken just before,
+// it loses nothing, and amounts to a restart after a power cut.
+//
+// These tests call the replica that is rolled back the victim. Its peers are the other replicas of
+// its group in the tests of Set, and the replicas of the other group in the tests of Exchange.
 func (g *group) rollBack(replica *testReplica, snapshot *memfs.FS) {
 	g.stop(replica)
 	advanceTime(time.Second)
@@ -148,6 +152,8 @@ func TestSet_DeletesAgainAfterRollback(t *testing.T) {
 	})
 }
 
+// C restarts three times while it is connected, and must keep writing under its original ID. Its
+// last write has the etag 7, after three writes of its own and three received from A.
 func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
@@ -501,9 +507,10 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 	}
 }
 
-// Two groups replicate to each other with one task in each direction. The peer has never had a
-// write of its own to send, so it has received no acknowledgement from the victim that would reveal
-// the rollback. It must still send the lost writes back.
+// Two groups replicate to each other with one task in each direction, and one of them, the victim,
+// is rolled back. The other, the peer, has never had a write of its own to send, so it has received
+// no acknowledgement from the victim that would reveal the rollback. It must still send the lost
+// writes back.
 func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
@@ -733,6 +740,9 @@ func testFilesOlderThanFirstTask(env *testEnv, addTasks func(env *testEnv, resto
 	}
 }
 
+// The source restarts without any loss, writes, and then gets its first replication task. The
+// positions that the destination reports must not be mistaken for a rollback, so all four writes
+// stay under the source's original ID.
 func TestExchange_ContinuesEpochWhenFirstTaskFollowsRestart(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, source, destination := env.t, env.addGroup(1), env.addGroup(1)

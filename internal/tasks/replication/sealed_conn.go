@@ -21,7 +21,8 @@ import (
 type sealedConn struct {
 	*transport.Conn
 	sendKeys, receiveKeys *crypt.ExternalKeys // nil if the database is not encrypted
-	// the nonce of the opening request, followed by the nonce of the openResponse once there is one
+	// sessionNonces identifies the session. It is the nonce of the opening request, followed by the
+	// nonce of the openResponse once there is one.
 	session               string
 	localSide, remoteSide byte   // clientSide or serverSide
 	sent, received        uint64 // numbers of sealed messages so far, which serve as sequence numbers
@@ -87,8 +88,8 @@ func (c *sealedConn) Send(kind byte, body []byte) error {
 	return c.Conn.Send(kind, sealed)
 }
 
-// Receive waits for a message and opens it. Refusals are in plaintext, because the refusing node
-// may not have the key.
+// Receive waits for a message, and authenticates and decrypts it. Refusals are in plaintext,
+// because the refusing node may not have the key.
 func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
 	kind, body, err = c.Conn.Receive()
 	if err != nil || c.receiveKeys == nil || kind == refuseKind {

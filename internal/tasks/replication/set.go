@@ -79,10 +79,11 @@ type Set struct {
 
 	sources map[string]int // number of incoming sessions by replica ID; guarded by mu
 
-	mu         sync.Mutex       // guards the fields below
-	links      map[string]*link // by tag
-	members    []Member
-	hasMembers bool                     // SetMembers has been called; stays false if Options.HandsOver is set
+	mu      sync.Mutex       // guards the fields below
+	links   map[string]*link // by tag
+	members []Member
+	// SetMembers has been called, even if with no members; stays false if Options.HandsOver is set
+	hasMembers bool
 	stopping   map[string]chan struct{} // by tag; closed when the last stopped link has exited
 	traffic    Traffic
 	// by replica ID, the known vector that came with that replica's latest batch
@@ -95,7 +96,7 @@ type Set struct {
 	peerTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
 
 	confirmed chan struct{} // closed when another replica confirms more changes; nil if there are no waiters
-	// samples of this replica's write position, from which lag is computed
+	// samples of this replica's last etag and bytes written, from which lag is computed
 	backlog  backlog
 	throttle throttle
 	waits    map[*time.Time]struct{} // the start time of each call of awaitConfirmation that is in progress
@@ -119,8 +120,8 @@ func New(opts Options) *Set {
 		known, err := opts.DB.Store().KnownVector(tx)
 		s.external.hasReceived = known.HasExternalTag()
 		external := s.external.hasReceived
-		// The store must also be marked as external if the database only sends, which its stored
-		// destination records show.
+		// SetExternal makes writes keep the records that databases outside the group need. That is
+		// also necessary if this database only sends, which its stored destination records show.
 		for range opts.DB.Store().Destinations(tx) {
 			external = true
 		}

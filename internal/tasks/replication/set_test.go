@@ -17,6 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// Each replica writes 100 documents. Then each deletes a document that does not exist, which has no
+// effect, and all of them delete docs/7, which leaves 299 documents.
 func TestSet_ReplicasConverge(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t

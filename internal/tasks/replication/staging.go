@@ -18,9 +18,9 @@ import (
 // A replica applies changes in order, and applies a document only when it has the contents of the
 // document's attachments. If it fetched a large content when the document arrived, all later writes
 // would wait for that transfer. Large contents are therefore staged: the other replicas fetch a
-// content after it is uploaded, and before the command that attaches it gets its etag. Only the
-// upload waits. Staging is an optimization: a replica that lacks a content when the document
-// arrives fetches it then.
+// content after a client has uploaded it, and before the command that attaches it gets its etag.
+// Only that client's request waits. Staging is an optimization: a replica that lacks a content when
+// the document arrives fetches it then.
 
 // StagingService asks a replica to fetch a content that is not attached yet. The request is a
 // ContentRequest, which ReadContentRequest reads.
@@ -39,7 +39,8 @@ type staging struct {
 }
 
 // stagedContent is one content that is being fetched, or is stored and waits for its document. The
-// goroutine that removes it from staging.contents closes its uploads.
+// field uploads owns the stored data until then. The goroutine that removes the content from
+// staging.contents must close uploads, or move its data into a batch (see claim).
 type stagedContent struct {
 	source  string        // tag of the node that has the content
 	fetched chan struct{} // closed when content is set, or after a failed fetch was removed

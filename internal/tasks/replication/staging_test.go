@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// unreferencedContents returns how many attachment contents of a replica are pending uploads or
-// garbage.
+// unreferencedContents returns how many attachment contents of a replica no document refers to.
+// These are contents that are uploaded or staged but not attached yet, and contents that wait to be
+// deleted.
 func (r *testReplica) unreferencedContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {

@@ -10,12 +10,16 @@ import (
 // Unthrottled, it would put every later write behind its backlog, and the cluster would move the
 // lagging replicas to rehab.
 //
-// A replica confirms writes only when it has reached the end of the source's feed, because a row
-// that changes again moves to that end. The throttle must therefore let the majority catch up
-// completely at regular intervals. It admits the next batch of a load, that is, lets the load write
-// it, if one of these conditions holds:
-//   - The majority is about to confirm: it lacks no more than it has recently confirmed in
-//     loadLagTarget. This keeps a fast link busy.
+// A replica makes progress in two senses. It receives changes with every batch that it acknowledges
+// (LinkState.Acknowledged). It confirms writes (LinkState.Durable), which is what the write concern
+// waits for, only when it reaches the end of the source's feed. The reason is that a row that
+// changes again moves to that end, so a replica that has read the feed up to some etag may still
+// lack a write below that etag.
+//
+// The throttle must therefore let the majority catch up completely at regular intervals. It admits
+// the next batch of a load, that is, lets the load write it, if one of these conditions holds:
+//   - The majority is about to confirm: at its recent rate, it would confirm all remaining changes
+//     within the duration loadLagTarget. This keeps a fast link busy.
 //   - Since the last admission, the majority has received catchUpFactor times as many changes as
 //     were written. The backlog then shrinks, and a load still moves during a long catch-up.
 //   - The batch is the first after loadIdleTimeout without one, or after the start of an epoch.
@@ -36,12 +40,12 @@ type progressSample struct {
 	etag int64
 }
 
-// linkFlow is the throttle's state for one link. It is guarded by link.mu.
+// linkThrottle is the throttle's state for one link. It is guarded by link.mu.
 type linkFlow struct {
 	// when the receiver last acknowledged a batch or accepted a session
 	ackedAt              time.Time
 	stalled              bool  // a load has waited loadStallTimeout for an acknowledgement
-	confirmedAtAdmission int64 // LinkState.Confirmed at the last admission
+	confirmedAtAdmission int64 // LinkState.Acknowledged at the last admission
 }
 
 // Throttle blocks until a load may write its next batch. The only error is ctx.Err().
@@ -99,9 +103,10 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 	return nil
 }
 
-// majorityProgressLocked returns the etag that the majority has confirmed, and how many changes it
-// has received since the last admission. If too few links are active for a majority, it returns the
-// progress of the slowest active link. ok is false if no link is active.
+// majorityProgressLocked returns the etag that the majority has confirmed (from LinkState.Durable),
+// and how many changes it has received since the last admission (from LinkState.Acknowledged). If
+// too few links are active for a majority, it returns the progress of the slowest active link. ok
+// is false if no link is active.
 func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	quorum := s.quorum.Load()
 	var etags, counts []int64

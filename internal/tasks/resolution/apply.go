@@ -131,7 +131,8 @@ func (c *conflict) dropObsolete() {
 	}
 }
 
-// resolve writes the only remaining version, or runs the script if there are several.
+// resolve writes the version that dropObsolete has left, if there is only one, and otherwise runs
+// the script.
 func (r *Resolver) resolve(ctx context.Context, c *conflict) (resolved bool, err error) {
 	if len(c.versions) > 1 {
 		return r.resolveByScript(ctx, c)
@@ -182,8 +183,10 @@ func setDefaultCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, err
 	return jsondoc.Parse(append(append(text, metadata...), "}}"...))
 }
 
-// write replaces all versions with data. If data is empty, it deletes the document. If the document
-// has changed since c was loaded, write does nothing and returns nil.
+// write replaces all versions with data. If data is empty, it deletes the document. The write is
+// marked as Automatic, that is, as not made by a user, so that it loses to a user's later
+// concurrent write (see the package comment). If the document has changed since c was loaded, write
+// does nothing and returns nil.
 func (r *Resolver) write(ctx context.Context, c *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{
 		In: docstore.Put{ID: c.id, Expected: docstore.At(c.vector), Data: data, Automatic: true},

@@ -7,7 +7,7 @@
 // with a script are therefore kept, and one node resolves them with a write that replaces all
 // versions.
 //
-// When that write meets a concurrent version, it does not compete with the time at which it was
-// made. It counts as only just newer than the versions that it replaced, so it loses to a later
-// write by a user (see docstore.Origin).
+// That write may itself conflict with a concurrent version. It is then not ranked by the time at
+// which it was made. It counts as only just newer than the versions that it replaced, so it loses
+// to a later write by a user (see docstore.Origin).
 package resolution

@@ -264,9 +264,10 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	}
 }
 
-// A series is stored in segments, each of which holds many entries. Here almost all entries are
-// deleted, which leaves many dead segments before the first entry that expires. Retention must
-// remove all of them, even if that needs several transactions.
+// A series is stored in segments, each of which holds many entries, and a deleted entry stays in
+// its segment as a dead entry. Here almost all entries are deleted, which leaves many segments with
+// only dead entries before the first entry that expires. Retention must remove all of those
+// segments, even if that needs several transactions.
 func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	db := openTestDB(t)
 	defer db.MustClose()

@@ -170,8 +170,8 @@ func (r *run) promoteStandbyLocked() {
 	}
 }
 
-// forceTakeOver runs takeOverWait after newcomer has connected. It ends the worker old, even if old
-// has not acknowledged its batch yet, unless newcomer has left in the meantime.
+// forceTakeOver runs takeOverWait after the newcomer has connected. It ends the incumbent, even if
+// the incumbent has not acknowledged its batch yet, unless the newcomer has left in the meantime.
 func (r *run) forceTakeOver(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()

@@ -139,6 +139,8 @@ func TestConnect_TakeOverWaitsForBatchInFlight(t *testing.T) {
 	})
 }
 
+// The limit applies to all subscriptions of the database together. A worker that closes frees its
+// place, and may be closed twice.
 func TestConnect_RefusesWorkersBeyondTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t, nil, subscription.Options{ConnectionsMax: 2})
@@ -166,6 +168,8 @@ func TestConnect_WaitsUntilTaskIsClaimed(t *testing.T) {
 	})
 }
 
+// Each subscription is named after the reason why its workers end. Assignment.Mentor is the
+// preferred node of a task, so setting it to B moves the task away. "7-1" is an arbitrary batch ID.
 func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

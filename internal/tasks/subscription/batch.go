@@ -17,8 +17,9 @@ type Item struct {
 	ID, ChangeVector string
 	Data             []byte // JSON, including @metadata
 	Exception        string // set if the query's script failed for this document; Data then has only the metadata
-	// number of this delivery of this version, from 1; a new owner knows only the failures in a
-	// stored retry
+	// Try is 1 for the first delivery of this version, 2 for the second, and so on. When the task
+	// gets a new owner, it may be too low: that owner knows only of the failed deliveries that a
+	// stored retry has counted.
 	Try int
 }
 

@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
+// A document is delivered again if its worker disconnects, if it is written again, or if the task
+// fails over before the acknowledgement. At the end, the status must show 7 acknowledged documents
+// (a, b, c, c, a, d and e), and one worker, which has handled the last of them.
 func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -93,7 +96,8 @@ func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 }
 
 // A worker with CloseWhenNoDocsLeft is not closed while another worker has a batch in flight,
-// because that batch may return to the queue.
+// because that batch may return to the queue. When it is closed, its error must have NoDocsLeft
+// set, and not CanReconnect.
 func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -120,7 +124,8 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		if data := withDeletes.wantBatch("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
 			t.Errorf("item = %s, want it marked @deleted", data)
 		}
-		// A delete that waits for a retry is delivered even after its tombstone is purged.
+		// A delete that waits for a retry is delivered even after its tombstone is purged. The
+		// purge must remove exactly that one tombstone.
 		withDeletes.ack("a")
 		purge := database.PurgeTombstones{BatchMax: 10}
 		purge.Limits.Tombstones = 100
@@ -145,6 +150,8 @@ func TestDelayed_DeliversDocumentOnceAfterRefresh(t *testing.T) {
 	})
 }
 
+// A polled batch stays in flight until it is acknowledged or its visibility timeout, which Extend
+// can prolong, expires. Once all batches are acknowledged, the status must list no workers.
 func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

@@ -134,9 +134,9 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 	return d, nil
 }
 
-// indexFailures returns the failures by case-folded document ID (see foldID). Every ID must be in
-// the batch. Otherwise a mistyped ID would go unnoticed, and the document that has failed would
-// count as handled.
+// failuresByID validates the failures, and returns them by case-folded document ID (see foldID).
+// Every ID must be in the batch. Otherwise a mistyped ID would go unnoticed, and the document that
+// has failed would count as handled.
 func (r *run) indexFailures(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil

@@ -52,10 +52,11 @@ func (r *run) dispatch(ctx context.Context) error {
 	}
 	stop(nil)
 	saving.Wait()
-	// Pass the position to the task once more, to speed up a planned move of the task. The previous
-	// position may list the last handled rows individually (see package feed), and the next owner
-	// would have to wait for those versions. By now the position's change vector covers them. If
-	// this fails, the previous position is just as safe.
+	// Pass the position to the task once more, to speed up a planned move of the task. A position
+	// has a change vector, and lists individually the handled versions that this vector does not
+	// cover yet (see package feed). The previous position may still list the last handled rows, and
+	// the next owner would have to wait for those versions. By now the change vector covers them.
+	// If this call fails, the previous position is just as safe.
 	_ = d.saver.advance()
 	return context.Cause(ctx)
 }
@@ -203,9 +204,10 @@ func (d *dispatcher) assign(del *delivery) {
 	notify(w.wake)
 }
 
-// handleEmptyFill is called when fill has found no documents for the worker served. It updates
-// stallReason, and ends a worker that has set CloseWhenNoDocsLeft. A polling worker is ended at
-// once. Any other worker is ended only if no document is unread, in flight or waiting for a retry.
+// handleEmptyFill is called when fill has found no documents for servedWorker. It updates
+// stallReason, and ends a worker that has set CloseWhenNoDocsLeft. If that worker is polling, it is
+// ended at once. Otherwise it is ended only if no document is unread, in flight or waiting for a
+// retry.
 func (d *dispatcher) handleEmptyFill(served *Worker) error {
 	isDrained := d.queue.count == 0 && !d.hasUnloadedRetries && d.cursor.CaughtUp()
 	// Advance first, so that the status shows the final position once the worker has ended.
@@ -219,9 +221,9 @@ func (d *dispatcher) handleEmptyFill(served *Worker) error {
 	if d.stallReason = ""; d.queue.isPaused() {
 		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
 	}
-	// Only served may be ended now. Another worker may have made its request after the snapshot was
-	// taken, and must not miss documents written in between. It is moved to the front instead, to
-	// get a fill of its own.
+	// Only servedWorker may be ended now. Another worker may have made its request after the
+	// snapshot was taken, and must not miss documents written in between. Such a worker is moved to
+	// the front instead, so that the next call of fill is for it.
 	i := slices.IndexFunc(d.requesting, func(w *Worker) bool {
 		return w.opts.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
 	})

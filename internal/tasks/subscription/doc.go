@@ -3,9 +3,9 @@
 // The user documentation is docs/subscriptions.md.
 //
 // Start at Hub (hub.go), which holds all subscriptions of one open database. Hub.Run serves one
-// subscription while this node holds its task; the state of that call is a run (run.go).
-// Hub.Connect admits a Worker (admission.go), which receives a Batch from Next and acknowledges it
-// with Ack (worker.go, delivery.go).
+// subscription while this node owns its task; the state of that call is a run (run.go). Hub.Connect
+// admits a Worker (admission.go), which receives a Batch from Next and acknowledges it with Ack
+// (worker.go, delivery.go).
 //
 // The queue (queue.go, selection.go, settle.go) decides when each document may be sent, and what
 // happens to a document that fails. It has no clock, goroutine or database, so tests can drive it
@@ -18,6 +18,8 @@
 //   - A row is a document version, a delete or a revision that the cursor (feed.Cursor) has read
 //     from the change feed. It is open until the dispatcher closes it, either as done (handled) or
 //     as dropped (superseded by a newer version, a retry or a dead letter).
+//   - An entry is a row in the queue, which waits for delivery or is in flight. The read-ahead is
+//     the number of rows that have been queued since the oldest open one.
 //   - The position is the subscription's progress, which is saved in the cluster state so that the
 //     next owner can resume there. It cannot pass an open row, so it has to list individually each
 //     later row that is done.
@@ -30,6 +32,10 @@
 //     often, and waits for a user. Both are stored as records in the database (package deadletter).
 //   - The ordering key of a document is the value at the subscription's OrderBy path. Documents
 //     with the same key are delivered in order, and to one worker at a time.
+//   - A group (orderGroup) is the set of entries of one document, or of one ordering key. Each
+//     entry is in the group of its document and, if it has an ordering key, in the group of that
+//     key.
+//   - The official clients are RavenDB's client libraries, with which the server is compatible.
 //
 // # Concurrency
 //

@@ -42,7 +42,11 @@ type Cluster interface {
 	Barrier(ctx context.Context) error
 }
 
-// Task is the subset of *job.Task that a subscription uses.
+// Task is the subset of *job.Task that a subscription uses. Advance sets the position, and Save
+// waits until the cluster has committed it. Count adds to the number of processed documents,
+// Connected records that a worker was accepted, and Report marks the task as failing. Confirm
+// checks that this node still owns the task; it is unrelated to the confirmation of a batch. Term
+// returns the owner's term.
 type Task interface {
 	Position() string
 	Advance(position string)
@@ -54,8 +58,8 @@ type Task interface {
 	Term(ctx context.Context) (uint64, error)
 }
 
-// Hub serves all subscriptions of one open database on this node. It is safe for concurrent use.
-// Subscription names are case-insensitive.
+// Hub serves all subscriptions of one open database on this node. It is unrelated to the hub of hub
+// and sink replication. It is safe for concurrent use. Subscription names are case-insensitive.
 type Hub struct {
 	opts   Options
 	nextID atomic.Uint64 // counter for batch and worker IDs

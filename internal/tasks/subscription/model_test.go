@@ -55,6 +55,10 @@ type queueModel struct {
 
 // The model covers several workers, writes while batches are in flight, failures, lost workers, and
 // new owners that know only the saved position and the stored records.
+//
+// The test also checks that each interesting case has occurred. "stored while blocked" is an entry
+// that queue.spillBlocked has stored, "split" an entry whose batch size queue.requeueSuspect has
+// limited, and "stale" an entry that was superseded while it was in flight.
 func TestQueue_MatchesModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	first, last := uint64(1), *modelRuns

@@ -121,6 +121,7 @@ func (n *node) putMany(count int, fields func(i int) string) {
 	}
 }
 
+// numberField is an argument for putMany that gives each order the field N with its number.
 func numberField(i int) string { return fmt.Sprintf(`"N":%d`, i) }
 
 // fakeTask implements subscription.Task, and controls the subscription's run.
@@ -135,7 +136,8 @@ type fakeTask struct {
 	// successful Save.
 	position, saved string
 	// handled is the sum of the arguments of Count.
-	handled             int64
+	handled int64
+	// saveErr and confirmErr are the errors that Save and Confirm return.
 	saveErr, confirmErr error
 }
 
@@ -166,7 +168,8 @@ func (ft *fakeTask) Save(context.Context) (err error) {
 	return err
 }
 
-// create defines a subscription that this node owns, without running it.
+// create defines a subscription, without running it. This node owns it, because it is the task's
+// preferred node (Assignment.Mentor).
 func (n *node) create(name, query string, o options) *fakeTask {
 	n.t.Helper()
 	def := state.Subscription{Name: name, Query: query, SubscriptionOptions: o}
@@ -227,7 +230,8 @@ func (ft *fakeTask) deadLetters() deadletter.List {
 	return deadletter.List{DB: ft.db.DB, Task: ft.def.ID}
 }
 
-// worker wraps a subscription.Worker, and fails the test on errors.
+// worker wraps a subscription.Worker, and fails the test on errors. batch is the last batch that it
+// has received.
 type worker struct {
 	*subscription.Worker
 	t     testing.TB

@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// queueOptions holds the parts of a definition that a queue needs, and its limits.
+// queueOptions holds the parts of a definition that a queue needs, and its limits. retryAfter and
+// retryAfterMax are the first and the longest delay before a retry. Outside tests, readAheadMax and
+// pauseThreshold are the constants readAheadMax and retriesPauseThreshold.
 type queueOptions struct {
 	// the subscription delivers revisions, so a newer row of a document does not supersede an older
 	// one
@@ -50,7 +52,8 @@ type queue struct {
 	round int64
 }
 
-// row is the queue's view of a document, a delete or a revision.
+// row is the queue's view of a document, a delete or a revision. id is the document ID, vector the
+// change vector, and key the ordering key, which is empty if there is none.
 type row struct {
 	etag            int64
 	id, vector, key string
@@ -62,8 +65,10 @@ type entry struct {
 	row
 	// seq is the entry's sequence number among the rows that were queued from the feed. It is used
 	// only while the entry is open.
-	seq    int
-	groups [2]*orderGroup // the group of its document, and the group of its ordering key if it has one
+	seq int
+	// groups[0] is the group of its document; groups[1] is the group of its ordering key, or nil if
+	// it has none
+	groups [2]*orderGroup
 
 	open     bool // the row is open in the cursor, and holds the position back
 	stored   bool // stored as a retry in the database, so it need not hold the position back
@@ -235,6 +240,10 @@ func (q *queue) discardRetry(e *entry) {
 	q.supersede(e)
 }
 
+// insert creates an entry for r, and adds it to the group of its document (groups[0]) and to the
+// group of its ordering key (groups[1]).
+//
+// mutation.IgnoreKey is a deliberate bug that only mutation tests enable.
 func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
 	e.groups[0] = joinGroup(q.docs, foldID(r.id))

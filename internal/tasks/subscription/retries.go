@@ -20,17 +20,18 @@ import (
 // not kept in memory.
 type retrySync struct {
 	// list holds the subscription's records.
-	list               deadletter.List
-	snapshotAt         time.Time // when fill took its last snapshot of the database
-	syncedTo           int64     // the last etag of that snapshot
-	hasRecords         bool      // the list had records in that snapshot
-	hasUnloadedRetries bool      // the database may have retries that are not in the queue, and that recheck must load
+	list       deadletter.List
+	snapshotAt time.Time // when fill took its last snapshot of the database
+	syncedTo   int64     // the last etag of that snapshot
+	hasRecords bool      // the list had records in that snapshot
+	// the database may have retries that are not in the queue, and that recheck must load
+	hasUnloadedRetries bool
 	needsRecheck       bool      // the queue may have retries whose records were removed, for example by a user
 	checkedAt          time.Time // time of the last recheck; monotonic
 	clearedTo          int64     // the records of documents deleted up to this etag have been cleared
 
-	// These channels are closed by the first write after that snapshot: listWritten by a write of a
-	// record, and sourceWritten by a write to the subscribed collection.
+	// These channels are closed by the first write after that snapshot: recordWritten by a write of
+	// a record, and sourceWritten by a write to the subscribed collection.
 	listWritten, sourceWritten <-chan struct{}
 }
 
@@ -183,9 +184,9 @@ func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool,
 	return r, ok, err
 }
 
-// clearOutdated compares a feed row with the record for its document, if there is one. If the
-// record refers to this version or a later one, clearOutdated makes the queue skip the row, and
-// returns true. Otherwise the record is outdated, and its removal is scheduled.
+// reconcileWithRecord compares a feed row with the record for its document, if there is one. If the
+// record refers to this version or a later one, reconcileWithRecord makes the queue skip the row,
+// and returns true. Otherwise the record is outdated, and its removal is scheduled.
 func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
 	if !d.hasRecords {
 		return false, nil
@@ -203,9 +204,9 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 	return false, nil
 }
 
-// clearDeleted schedules the removal of the records of deleted documents. This is needed only if
-// the subscription's feed omits deletes, because clearOutdated handles them otherwise. more reports
-// that there are further deletes to check.
+// clearRecordsOfDeleted schedules the removal of the records of deleted documents. This is needed
+// only if the subscription's feed omits deletes, because reconcileWithRecord handles them
+// otherwise. more reports that there are further deletes to check.
 func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0
@@ -244,7 +245,10 @@ func isOlder(a, b string) bool {
 	return errA == nil && errB == nil && order == changevector.Before
 }
 
-// writeRecords applies the queue's writes of retries and dead letters to the database.
+// writeRecords applies the queue's writes of retries and dead letters to the database. Before each
+// transaction, it checks that this node still owns the task (Task.Confirm). Afterwards it notifies
+// the cursor (feed.Cursor.NoteWrite), so that the next save waits until another replica has the
+// records.
 func (d *dispatcher) writeRecords(ctx context.Context, writes map[deadletter.Key]*deadletter.Entry) error {
 	if len(writes) == 0 {
 		return nil

@@ -26,6 +26,8 @@ func (ft *fakeTask) retryDeadLetters() {
 	}
 }
 
+// The delay doubles from one second up to RetryAfterMax, and the count of failures survives a
+// failover. The first failure is reported for "A", because IDs are case-insensitive.
 func TestRetries_BackOffUntilDocumentBecomesDeadLetter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

@@ -9,16 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// run is the state of one subscription, for as long as this node holds its task and its definition
+// run is the state of one subscription, for as long as this node owns its task and its definition
 // is unchanged.
 type run struct {
 	hub  *Hub
 	def  state.Subscription
 	task Task
 	wake chan struct{} // wakes the dispatcher; capacity 1
-	// ending is closed when the run is canceled. Its workers are ended only later, in run.end.
+	// canceled is closed when the run is canceled. Its workers are ended only later, in run.end.
 	ending   <-chan struct{}
-	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when ending is closed
+	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when the run is canceled
 	cancel   context.CancelFunc
 	ended    chan struct{} // closed when the workers have been ended and err is set
 

@@ -9,7 +9,7 @@ import (
 )
 
 // selection chooses the entries of one batch: first waiting entries, oldest first, and then new
-// rows. No batch may be settled while it is in use.
+// rows. No batch may be settled while the selection is in use.
 type selection struct {
 	q        *queue
 	round    int64
@@ -64,10 +64,13 @@ func (s *selection) waiting() iter.Seq[*entry] {
 //   - No earlier entry of its document or ordering key was held back in this round.
 //   - The batch is still smaller than e.batchSizeMax, if that is set.
 //   - If e is a retry, it is due.
-//   - Neither its document nor its ordering key is in flight in another batch.
+//   - Neither its document (the group at index 0) nor its ordering key (the group at index 1) is in
+//     flight in another batch.
 //   - Its ordering key is already in this batch, or the batch may take another key.
 //
-// If e may not join, admits also blocks the later entries of its groups for this round.
+// If e may not join, admits also blocks the later entries of its document and of its ordering key
+// for this round. mutation.ForgetWaiting, which omits that, is a deliberate bug that only mutation
+// tests enable.
 func (s *selection) admits(e *entry) bool {
 	ok := !e.isBlocked(s.round) && (e.batchSizeMax == 0 || len(s.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
@@ -83,7 +86,8 @@ func (s *selection) admits(e *entry) bool {
 	return ok
 }
 
-// take adds an admitted entry to the batch.
+// take adds an admitted entry to the batch. If the entry's ordering key (the group at index 1) is
+// new to the batch, it counts against keysLeft.
 func (s *selection) take(e *entry) {
 	for i, group := range e.orderGroups() {
 		if i == 1 && group.sentRound != s.round {
@@ -100,7 +104,8 @@ func (s *selection) take(e *entry) {
 }
 
 // fail records a failed delivery for an admitted entry that is not sent, because the query's script
-// has failed for it. If the entry becomes a retry, it blocks the later entries of its groups.
+// has failed for it. If the entry becomes a retry, it blocks the later entries of its document and
+// of its ordering key.
 func (s *selection) fail(e *entry, message string) {
 	if s.q.fail(e, s.now, Failure{Error: message}); !e.removed {
 		e.block(s.round)

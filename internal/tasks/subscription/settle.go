@@ -30,6 +30,8 @@ type result struct {
 }
 
 // settle applies the result of a batch, and returns the number of handled documents.
+//
+// The calls of mutation.Is in this file select deliberate bugs, which only mutation tests enable.
 func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) {
 	for _, e := range batch {
 		for _, group := range e.orderGroups() {
@@ -57,10 +59,13 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	return 0
 }
 
-// acknowledge completes the entries of an acknowledged batch, except for those that have failed. To
-// keep the order, an entry that follows a failed entry of the same document or ordering key stays
-// queued, and is redelivered after the failed one. That happens whatever the worker has reported
-// for the later entry, and does not count as a failed delivery of it.
+// acknowledge completes the entries of an acknowledged batch, except for the entries that have
+// failed. failed is keyed by case-folded document ID, which is also the name of an entry's first
+// group.
+//
+// To keep the order, an entry that follows a failed entry of the same document or ordering key
+// stays queued, and is redelivered after the failed one. That happens whatever the worker has
+// reported for the later entry, and does not count as a failed delivery of it.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
 	q.round++
 	for _, e := range batch {

@@ -24,8 +24,8 @@ func (s source) feedSource() feed.Source {
 // appendItem appends the JSON for a row to dst if the row is to be delivered, which the OK field of
 // the returned Match reports.
 //
-// A delete is delivered only with the option Deletes and, for a subscription to all documents, only
-// if its collection belongs to the subscription.
+// A delete is delivered only with the option Deletes. A subscription to all documents excludes the
+// HiLo documents (see query.Matcher.CoversCollection), so it does not get their deletes either.
 //
 // With the option Delayed, a document that has a @refresh date is skipped, even if that date has
 // passed. The upcoming refresh rewrites the document without the date, and that write is delivered.

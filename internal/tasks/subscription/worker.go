@@ -23,7 +23,7 @@ type Worker struct {
 	opts        WorkerOptions
 	kind        workerKind
 	connectedAt time.Time
-	// admitted is closed when the worker is accepted, and so is no longer on standby.
+	// accepted is closed when the worker is accepted, and so is no longer on standby.
 	admitted chan struct{}
 	done     chan struct{} // closed when err is set
 	wake     chan struct{} // signals that the field delivery has changed; capacity 1
@@ -37,6 +37,7 @@ type Worker struct {
 	heldBytes     int         // bytes of the budget that the worker holds
 	spare         []byte      // buffer of an acknowledged batch, recycled by the next call of Next
 	batchSize     int         // size of the next batch; used only if isPaced
+	// delivered is the number of documents that the worker has handled in confirmed batches.
 	delivered     int64
 	reportedError string // the last error passed to Report
 }
@@ -56,9 +57,11 @@ func (w *Worker) Err() error {
 }
 
 // Next returns the next batch, which is never empty. It blocks until there are documents and the
-// previous batch has been confirmed or has timed out. If it returns ctx.Err(), nothing is lost, and
-// it may be called again. Any other error means that the worker has ended, and is the same as that
-// from Worker.Err.
+// previous batch has been confirmed or has timed out. Before it returns a batch, it checks that
+// this node still owns the subscription's task (see Worker.Confirm).
+//
+// If it returns ctx.Err(), nothing is lost, and it may be called again. Any other error means that
+// the worker has ended, and is the same as the result of Worker.Err.
 func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	for {
 		d, err := w.requestBatch()
@@ -114,8 +117,8 @@ func (w *Worker) Confirm(ctx context.Context) error {
 	r := w.run
 	confirmCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// give up when the run ends; otherwise a partitioned node would block here until the partition
-	// heals
+	// Give up when the run is canceled. Otherwise a partitioned node would block here until the
+	// partition heals.
 	defer r.afterEnd(cancel)()
 	err := r.task.Confirm(confirmCtx)
 	if err == nil || ctx.Err() != nil {

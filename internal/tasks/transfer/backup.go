@@ -20,7 +20,9 @@ type Position struct {
 	Replica string // ID of the replica that Etag refers to
 	Etag    int64
 	Values  uint64 `json:",omitempty"` // Raft index up to which compare-exchange values were backed up
-	// the database had revisions, so the next incremental backup must list which of them remain
+	// Revisions is set if the database had revisions. A revision can be deleted without leaving a
+	// tombstone, so the next incremental backup must then list which of them remain (see
+	// exportKeptRevisions).
 	Revisions bool `json:",omitempty"`
 	// Hidden lists the lower-case IDs of deleted documents that still had counters, time series or
 	// attachments. No backup contains those extensions. If such a document is recreated, they
@@ -143,7 +145,8 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, clusterTxID string) 
 	if err != nil {
 		return err
 	}
-	// also covers the writes that these files received under earlier database IDs
+	// The database's own change vector is merged into Header.Known, because it also covers the
+	// writes that these files received under earlier database IDs.
 	authored, err := changevector.Parse(stats.ChangeVector)
 	if err != nil {
 		return fmt.Errorf("change vector of the database: %w", err)
@@ -183,8 +186,8 @@ func (e *exporter) backupSources() []source {
 }
 
 // checkSnapshot returns a *SnapshotLostError if tx differs from the snapshot that the backup began
-// with. A newer snapshot is acceptable if nothing was written in between. For an ordinary export,
-// which may change snapshots, it always returns nil.
+// with. If e.longRead has moved to a newer snapshot, that is acceptable only if nothing was written
+// in between. For an ordinary export, which may change snapshots, it always returns nil.
 func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
 	if e.backup == nil || e.longRead.Moves == 0 {
 		return nil

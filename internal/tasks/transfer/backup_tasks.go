@@ -14,8 +14,9 @@ import (
 // encodeBackupTasks returns the database's backup tasks, except for server-wide ones, in the
 // clients' format and with their secrets masked. It returns nil if there are none.
 //
-// The database record may also have an uninterpreted field named state.RecordBackups. That field is
-// not exported, because its tasks never run and may contain plaintext credentials.
+// Apart from d.Backups, the database record may have a field named state.RecordBackups, which the
+// server stores but does not interpret. That field is not exported, because its tasks never run and
+// may contain plaintext credentials.
 func encodeBackupTasks(d *state.Database) ([]byte, error) {
 	var list []backupdef.Task
 	for _, b := range d.Backups {
@@ -36,9 +37,10 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 	return state.Marshal(list)
 }
 
-// importBackupTasks creates the backup tasks in list. They are disabled, have no secrets even if
-// the file has some, and lack an operator's approval. A task that is invalid or conflicts with an
-// existing one is skipped with a note.
+// importBackupTasks creates the backup tasks in list. They are disabled, and have no secrets even
+// if the file has some. They also lack the approval that an operator must give to a task that needs
+// privileges, such as running a program (see state.Backup.ByOperator). A task that is invalid or
+// conflicts with an existing one is skipped with a note.
 func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
@@ -71,7 +73,8 @@ func (imp *importer) putBackupTask(ctx context.Context, item jsondoc.Value) (nam
 		return "", err
 	}
 	if name = task.Name; name == "" {
-		// a deterministic name lets a repeated import find the task
+		// Treat no name as taken, so that the generated name is always the same, and a repeated
+		// import finds the task.
 		name = task.UnusedName(func(string) bool { return false })
 	}
 	masked, _ := task.Split()

@@ -12,6 +12,8 @@ import (
 )
 
 // batch holds the entries that an import commits together, and the statistics of reading them.
+// progress is how far the file had been read when the batch was submitted, and file is what was
+// known about the file then.
 type batch struct {
 	entries   []entry
 	sizeBytes int
@@ -26,9 +28,10 @@ type batch struct {
 // exchange (a compare-exchange write), clusterOp and problem is set; none is set if there is
 // nothing to do.
 type entry struct {
-	kind     dump.Kind
+	kind dump.Kind
+	// position is the item's place in the file, for problem reports.
 	position dump.Position
-	// ordinal is the index of the item in the file, from 0.
+	// ordinal is the item's sequence number in the file, from 0.
 	ordinal   int64
 	id        string    // used in problem reports
 	startMark dump.Mark // the marker at the start of the item

@@ -78,6 +78,8 @@ func (c *committer) currentReport(message string) Report {
 // Some items may remain, because a faulty item aborted the bulk write or because they need their
 // own cluster commands. They are then written one by one in file order. The import thus stops
 // exactly at the first problem beyond the limit, with everything before it written.
+//
+// mutation.ReportImportEarly is a deliberate bug that only mutation tests enable.
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file

@@ -21,12 +21,13 @@ type contentTracker struct {
 	// written yet.
 	pending []*bundle.Content
 	// inline is like pending, for the contents that are embedded in a document of the file. Only
-	// that document uses them, so they are not added to the map stored.
+	// that document uses them, so they are not added to contentTracker.stored.
 	inline       []*bundle.Content
 	pendingBytes int // bytes of pending and inline that are still in memory
 
-	// maps the hashes that another database system assigned to this server's hashes of the same
-	// contents
+	// localHashes is used for a file from another database system, which computes hashes
+	// differently. It maps the hash of a content in the file to this server's hash of the same
+	// content.
 	localHashes map[blob.Hash]blob.Hash
 
 	mu     sync.Mutex // guards stored, which the committer reads through find while more contents arrive
@@ -110,8 +111,8 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 	return imp.countPending(ctx, &content)
 }
 
-// countPending counts a content that the caller has just added to pending or inline, and flushes
-// the pending contents if there are enough.
+// countPendingAndFlushIfFull counts a content that the caller has just added to pending or inline,
+// and flushes those contents if they have reached pendingContentBytes or pendingContentsMax.
 func (imp *importer) countPending(ctx context.Context, content *bundle.Content) error {
 	c := &imp.contents
 	imp.batch.counts[dump.Attachments].WrittenCount++

@@ -9,15 +9,16 @@
 // item has a source (documents.go, extensions.go, values.go), which reads it from the database, and
 // a prepare function (prepare.go), which turns it into a command.
 //
-// An export reads one snapshot of the database in batches of about a megabyte, and holds nothing
-// between batches that a write would need. An import reads the next batch of items while the
+// An export reads one snapshot of the database in batches of about a megabyte. Between batches it
+// cannot block writes: if they need the memory that the snapshot occupies, the export continues on
+// a newer snapshot (see database.LongRead). An import reads the next batch of items while the
 // previous one is being committed. Both therefore need memory for only a few batches, regardless of
 // the size of the file. The exception is attachments: the hash of each content, and in an import
-// also its blob number, is kept until the end.
+// also the number under which its data is stored (blob.Number), is kept until the end.
 //
 // A logical backup (backup.go, incremental.go) is an export of exactly one snapshot, or of the
-// changes since another backup. Restore (restore.go) is an import that preserves change vectors and
-// skips nothing.
+// changes since another backup. A full backup and the incremental backups that build on it form a
+// chain. Restore (restore.go) is an import that preserves change vectors and skips nothing.
 //
 // An error in a single item is a Problem, which records its position in the file. An import
 // collects as many problems as the caller allows, and then stops. Its report has a marker

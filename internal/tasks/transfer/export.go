@@ -118,15 +118,17 @@ func (e *exporter) sources() []source {
 
 // exporter holds the state of a running export.
 type exporter struct {
-	ctx          context.Context //nolint:containedctx // the struct lives for one call
-	db           *database.DB
-	emptyColumns *dump.EmptyColumns // set if the columns were chosen explicitly
+	ctx context.Context //nolint:containedctx // the struct lives for one call
+	db  *database.DB
+	// finds the CSV columns that no document has a value for; nil unless the columns were chosen
+	// explicitly
+	emptyColumns *dump.EmptyColumns
 	cluster      Cluster
 	options      ExportOptions
 	filter       *dump.Filter
-	// ownerFilter is the field filter without its restriction of kinds. It selects the documents
-	// that are visited, so that their extensions can be exported even if the documents themselves
-	// are not.
+	// ownerFilter is a copy of exporter.filter that allows all kinds of items. It selects the
+	// documents that are visited as the owners of extensions, so that their extensions can be
+	// exported even if the documents themselves are not.
 	ownerFilter      *dump.Filter
 	transform        *transform
 	longRead         *database.LongRead

@@ -129,6 +129,8 @@ func (e *exporter) addCounters(chunk *item.Counters) {
 	e.batch.add(chunk.Append)
 }
 
+// newOwner returns the reference by which an exported extension names its owner, the document that
+// it belongs to.
 func newOwner(d *docstore.Document) item.Owner {
 	return item.Owner{ID: d.ID, Collection: d.Collection}
 }
@@ -137,8 +139,8 @@ func newOwner(d *docstore.Document) item.Owner {
 // next batch can continue there.
 type seriesPosition struct {
 	id string // document ID
-	// name is the series that is being written. Its entries in the range from the field from to the
-	// field to remain to be written.
+	// name is the series that is being written. Its entries in the time range [from, to] remain to
+	// be written.
 	name     string
 	from, to timeseries.Instant
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// FileReport describes how the file of an import was interpreted.
+// FileReport describes how the file of an import was interpreted. Table and Columns are set only
+// for a file that has columns.
 type FileReport struct {
 	Format  string          `json:",omitempty"` // dump, lines, array, document or csv
 	Origin  string          `json:",omitempty"` // the database system that wrote the file
@@ -42,8 +43,10 @@ type findings struct {
 
 	foreign sourceKeys
 
-	keys        []keyCandidate // fields of the first document without an ID that could still be the key
-	sampledDocs int            // number of documents that the candidates were checked against
+	// keyCandidates are the fields that could still be the key. They are taken from the first
+	// document that has no ID.
+	keys        []keyCandidate
+	sampledDocs int // number of documents that the candidates were checked against
 }
 
 // keyCandidate is a field that is named like a key, and has had a unique value in every document so
@@ -63,7 +66,7 @@ var (
 // checkKeyCandidates examines a document without an ID for a field that could serve as the ID, so
 // that the report can suggest it. Only a dry run searches for one: after a real import, importing
 // again with the suggested field would store every document twice. A real import only checks for a
-// field "id" or "_id" (see sourceKeys.checkUnusedKey).
+// field "id" or "_id" (see originalKeys.checkUnusedKey).
 func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if !f.dryRun {
 		f.foreign.checkUnusedKey(doc)
@@ -143,8 +146,9 @@ func (imp *importer) fileState() fileState {
 	return s
 }
 
-// collectionFromFileName derives a collection name from a file name: order_lines-2024.csv gives
-// OrderLines. A source without an extension is not a file name, and gives "".
+// collectionFromFileName derives a collection name from the file name in ImportOptions.Source:
+// order_lines-2024.csv gives OrderLines. A value without a file extension is not a file name, and
+// gives "".
 func collectionFromFileName(source string) string {
 	name, _, isFile := strings.Cut(path.Base(source), ".")
 	if !isFile {

@@ -15,11 +15,11 @@ import (
 // This file supports imports from other database systems, beyond the conversions that package dump
 // makes. See docs/adr/0090-other-databases.md.
 
-// sourceKeys records what became of the keys that the documents had in the system that wrote the
+// originalKeys records what became of the keys that the documents had in the system that wrote the
 // file, so that the report can point out keys that got a prefix, lack one, or were not used.
 type sourceKeys struct {
-	// the first key that is unique only within its table, such as 1, and the ID prefix that it was
-	// given
+	// exampleKey is the file's first key that is unique only within its table, such as 1. prefix is
+	// the ID prefix that this key was given, and may be empty.
 	prefix, exampleKey string
 	unusedKeyField     string // "id" or "_id", if the first document without an ID has that field
 	isUnusedKeyChecked bool

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// importString imports the text file with the default dump.Options and without a cluster.
+// importString imports a file, given as its text, with the default dump.Options and without a
+// cluster.
 func importString(t *testing.T, db *database.DB, file string, o transfer.ImportOptions) (transfer.Report, error) {
 	t.Helper()
 	o.Options = dump.DefaultOptions()
@@ -69,10 +70,17 @@ func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 	check(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)
 }
 
+// An import stores the attachments of files from other databases under the SHA-256 of their
+// contents.
+//
 // ravenDump is a RavenDB dump with one attachment of two chunks, to which a document and a revision
 // refer by a hash that is not its SHA-256. couchDump has a CouchDB document with three inline
-// attachments, two of which have the content "hi", and a design document, which is skipped. At the
-// end, the test counts how often certain strings occur in an export of the database.
+// attachments, two of which have the content "hi" (aGk= in base64), and a design document, which is
+// skipped.
+//
+// At the end, the test counts strings in an export of the database. The counts show that the
+// SHA-256 has replaced RavenDB's hash in the document and the revision, that two attachments share
+// one copy of "hi", and that the attachment "last" has replaced "z".
 func TestImport_StoresForeignAttachments(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	hash := func(content string) string {
@@ -128,6 +136,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	}
 }
 
+// The second document has exactly the key of the first, and replaces it. The key of the third
+// differs only in case, which is an error.
 func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 	o := transfer.ImportOptions{DryRun: true, Read: dump.ReadOptions{Origin: dump.MongoDB}}
 	r, err := importString(t, nil, `{"_id":"aB"}{"_id":"aB"}{"_id":"Ab"}`, o)
@@ -136,9 +146,9 @@ func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 	}
 }
 
-// A text column that starts with nulls is not reported, because setting its type explicitly would
-// turn each null into a string. The cells of column a are large, so that the rows from which the
-// types are inferred end before the first word in column b.
+// RetypedColumns does not return a text column that starts with nulls, because setting its type
+// explicitly would turn each null into a string. The cells of column a are large, so that the rows
+// from which the types are inferred end before the first word in column b.
 func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
 	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {

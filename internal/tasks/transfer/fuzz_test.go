@@ -45,8 +45,8 @@ type importTarget struct {
 	missedAttachment bool // an attachment was skipped because its content was missing
 }
 
-// newTarget opens a database on fsys. values is a cluster from newEmptyCluster; it may be nil if
-// the test reads no compare-exchange values or identities.
+// newTarget opens a database on fsys. emptyCluster comes from newEmptyCluster; it may be nil if the
+// test reads no compare-exchange values or identities.
 func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *importTarget {
 	t.Helper()
 	db, err := database.Open(database.Options{
@@ -69,7 +69,7 @@ func must(t testing.TB, err error) {
 
 // fakeCluster is a transfer.Cluster that records the effects of the commands proposed to it in its
 // maps. Reads do not see those effects: Record returns an empty record, and ViewValues reads from
-// the real but empty cluster in the field values.
+// emptyCluster, a real cluster without compare-exchange values or identities.
 type fakeCluster struct {
 	values     *cluster.Cluster
 	exchanges  map[string]string

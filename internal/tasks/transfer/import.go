@@ -81,7 +81,7 @@ func importFile(
 	imp.committer = startCommitter(ctx, imp)
 	err = imp.run(ctx)
 	if commitErr := imp.committer.close(); commitErr != nil {
-		err = commitErr // the reader's error is then just errStopped
+		err = commitErr // the error of imp.run is then just errStopped
 	}
 	if err == nil {
 		err = imp.finishRecord(ctx)
@@ -121,10 +121,13 @@ type importer struct {
 	batch     *batch
 	committer *committer
 	report    func(Report)
-	stripper  docstore.Stripper
-	restore   *restoreState // nil unless this is a restore
+	// stripper removes the metadata that the server maintains from each document, so that this work
+	// is not done within the write transaction.
+	stripper docstore.Stripper
+	restore  *restoreState // nil unless this is a restore
 
-	// the record's revisions configuration, which finishRecord applies at the end of the import
+	// the revisions configuration from the file's database record, which finishRecord applies at
+	// the end of the import
 	revisionsConfiguration []byte
 }
 

@@ -139,6 +139,8 @@ func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, 
 	return e.mainVersion(tx, versions)
 }
 
+// recordIfHidden checks whether the deleted document id still has counters, time series or
+// attachments. If so, the document counts as hidden, and is recorded for Position.Hidden.
 func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
 	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
 	if extensions.Flags() != 0 {

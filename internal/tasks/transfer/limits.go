@@ -22,7 +22,7 @@ const (
 	pendingContentBytes = 4 << 20
 	pendingContentsMax  = 1024
 	// contentsMax limits the distinct attachment contents in one file. An import keeps about 200
-	// bytes for each.
+	// bytes for each. The limit does not apply to backups and restores.
 	contentsMax = 1 << 20
 	// hiddenMax limits Position.Hidden, the deleted documents with remaining extensions. If there
 	// are more, the next backup is a full one.

@@ -32,8 +32,9 @@ func selectedOngoingKind(property string, parts []string) (state.OngoingKind, bo
 }
 
 // appendOngoing appends a JSON property, preceded by a comma, for each selected kind of ongoing
-// task that the database has. It omits server-wide tasks. It also ignores any uninterpreted fields
-// of the database record with the names of these properties, because those may contain plaintext
+// task that the database has. It omits server-wide tasks. It takes the tasks only from d.Ongoing.
+// The database record may also have fields with the names of these properties, which the server
+// stores but does not interpret. Those fields are ignored, because they may contain plaintext
 // credentials.
 func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 	for _, kind := range state.OngoingKinds {
@@ -74,6 +75,8 @@ func (imp *importer) importOngoing(
 	return nil
 }
 
+// putOngoing creates one imported task, disabled. It marks the task as Copied, so that the cluster
+// accepts it even if its connection string does not exist here.
 func (imp *importer) putOngoing(ctx context.Context, kind state.OngoingKind, item jsondoc.Value) (t state.OngoingTask, err error) {
 	parsed, err := taskdef.Parse(kind.Name, item.Raw())
 	if err != nil {

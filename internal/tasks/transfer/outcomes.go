@@ -27,6 +27,9 @@ type outcomeCounter struct {
 	firstInOtherCollection string
 }
 
+// count counts the outcome of one written document. cmd.Found says what the database had under the
+// document's ID: the same document (FoundSame), another version of it (FoundOther), or a document
+// in another collection (FoundElsewhere).
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	if e.noCollection {
 		o.noCollection++

@@ -54,7 +54,9 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 // rowsOutput writes each document as a row of a CSV file.
 type rowsOutput struct {
 	dump.RowWriter
-	empty *dump.EmptyColumns // nil unless the columns were chosen explicitly
+	// finds the columns that no document has a value for; nil unless the columns were chosen
+	// explicitly
+	empty *dump.EmptyColumns
 }
 
 func (o rowsOutput) add(_ dump.Kind, text []byte) error {

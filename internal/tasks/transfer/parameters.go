@@ -28,10 +28,11 @@ type parameter struct {
 
 // SetParameters parses the import parameters described in docs/http.md. The function values looks
 // up a parameter by name. Empty values are ignored, and so are repetitions of a parameter that is
-// not repeatable.
+// not repeatable. SetParameters also rejects a limit outside a dry run, and an idPrefix that does
+// not end in a slash if the server is to generate the IDs.
 //
-// Both the server and the command line, which reads files before the server does, use this method
-// so that they interpret the parameters identically. Any error is a *ParameterError or a
+// The command line reads a file itself before it sends the file to the server. Both use this
+// method, so that they interpret the parameters identically. Any error is a *ParameterError or a
 // *dump.MarkError.
 func (o *ImportOptions) SetParameters(values func(name string) []string) (err error) {
 	for _, p := range o.parameters() {

@@ -87,15 +87,19 @@ func isClusterWide(doc jsondoc.Doc) bool {
 }
 
 // prepareDocument prepares the import of a document, which is given in the form in which clients
-// load it, with @metadata.
+// load it, with @metadata. It skips the documents of bookkeeping collections, such as dead letters,
+// which are valid only in the cluster that wrote them. If a cluster-wide transaction wrote the
+// document and compare-exchange values are imported too, it requests an atomic guard for the
+// document.
 //
-// Unless this is a restore, the command has three more properties:
-//   - It compares the document with the stored one, for the report's Outcomes. That is pointless if
-//     the ID is generated.
-//   - A document with a key from another database system must not replace one in another
-//     collection, or one whose ID differs in case (KeepOthers).
-//   - An unchanged body is not written again (SkipUnchanged), provided that the document has no
-//     attachments to import or has them inline.
+// Unless this is a restore, it sets three more options of the command:
+//   - Compare compares the document with the stored one, for the report's Outcomes. It is not set
+//     if the server generates the ID, since the document is then always new.
+//   - KeepOthers is set for a document with a key from another database system, which must not
+//     replace a document in another collection, or one whose ID differs in case.
+//   - SkipUnchanged skips the write if the stored body is the same. It is set if the attachments
+//     are inline in the document, or if the import ignores @attachments, because the file is not a
+//     dump or the options exclude attachments.
 func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
 	e.id = stringField(doc.Root(), "@metadata.@id")
@@ -175,7 +179,7 @@ func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) *database.Res
 	return &database.RestoreRevision{In: in, Contents: imp.contents.find}
 }
 
-// prepareVersion prepares the import of a conflicting version of a document.
+// prepareConflictVersion prepares the import of a conflicting version of a document.
 func (imp *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
 	doc, err := parseVersionDoc(item)
@@ -200,8 +204,8 @@ func (imp *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *
 	return nil
 }
 
-// parseVersionDoc returns a copy of the document in a conflicting version, or nil if the version is
-// a delete.
+// parseConflictVersionDoc returns a copy of the document in a conflicting version, or nil if the
+// version is a delete.
 func parseVersionDoc(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
@@ -265,8 +269,8 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-// decodeSeriesEntry decodes a time series entry as written by item.Series.Add: an array of the time
-// in milliseconds, the tag, and one or more values.
+// decodeSeriesEntry decodes a time series entry as an export writes it (see Series.Add in package
+// item): an array of the time in milliseconds, the tag, and one or more values.
 func decodeSeriesEntry(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 || v.At(1).Kind() != jsondoc.String {
 		return entry, false
@@ -296,14 +300,14 @@ func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e 
 	if !strings.HasSuffix(e.id, "|") {
 		e.id += "|"
 	}
-	// SeedIdentity never lowers the identity, so no number is issued twice
+	// SeedIdentity never lowers the identity, so no number is issued twice.
 	seed := values.SeedIdentity{Name: imp.db.Name(), Identity: e.id, Value: last}
 	e.clusterOp = func() error { return imp.cluster.Propose(ctx, seed) }
 	return nil
 }
 
-// prepareExchange prepares the import of a compare-exchange value. An atomic guard is not copied,
-// but created again for its document (see committer.restoreGuards).
+// prepareCompareExchange prepares the import of a compare-exchange value. If the value is an atomic
+// guard, it is not copied, but created again for its document (see committer.restoreGuards).
 func (imp *importer) prepareExchange(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Key")
 	value, _ := item.Field("Value")

@@ -96,15 +96,17 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
 	check(file, params, file, params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// The invalid row is corrected or deleted.
+	// The import of broken stops at its third row, which has invalid quoting. That row is then
+	// corrected or deleted.
 	check(broken, params, file, params, 4, transfer.Outcomes{UnchangedCount: 2})
 	check(broken, params, "a,b\n1,x\n1,x\n3,z\n", params, 3, transfer.Outcomes{UnchangedCount: 2})
 	// The invalid row was skipped, and is corrected afterward.
 	check(broken, params+"&maxErrors=1", file, params, 4, transfer.Outcomes{UnchangedCount: 3})
 	// A spreadsheet has saved the file again.
 	check(file, params, "a;b;\r\n1;\"x\";\r\n1;x;\r\n2;y;\r\n3;z;\r\n", params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// Nothing is recognized as a repeat in a different file with the same name, in the same file
-	// under another name, or if the file has no name.
+	// In the next three cases, nothing is recognized as a repeat: in a different file with the same
+	// name, in the same file under another name, or if the file has no name. The fourth case
+	// corrects the invalid second line of a JSON Lines file, whose first line is recognized.
 	check(file, params, "a,b\n7,x\n8,x\n", params, 6, transfer.Outcomes{})
 	check(file, params, file, "source=q.csv&collection=P", 8, transfer.Outcomes{})
 	check(file, "collection=P", file, "collection=P", 8, transfer.Outcomes{})
@@ -114,6 +116,9 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	check(file, params, "c,b\n1,x\n1,x\n2,y\n3,z\n", params, 4, transfer.Outcomes{ReplacedCount: 4})
 }
 
+// An import warns about a duplicate ID in the file, about replacing a document of another
+// collection, and about documents without a collection. In the first file, X repeats the ID x, so
+// its only outcome must be one duplicate.
 func TestImport_WarnsAboutOverwrites(t *testing.T) {
 	tg := newTargetWithoutCluster(t)
 	r := tg.importWithParams("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
@@ -148,8 +153,11 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	}
 }
 
-// The file has four lines: two valid documents, invalid JSON, and an ID that is too long. The field
-// Id repeats a value, so the suggested key is Code.
+// The file has four lines: two valid documents, invalid JSON, and an ID that is too long. The
+// report must therefore show a dry run of JSON Lines with two problems and two documents, the first
+// of which has the row number 1 in its derived ID. The field Id repeats a value, so the suggested
+// ID field is Code; the suggested prefix comes from the file name. A second dry run checks the
+// parameter limit and the size of the preview.
 func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 	file := `{"Id":1,"Code":"a"}` + "\n{,}\n" + `{"@metadata":{"@id":"` + strings.Repeat("x", 600) + `"}}` + "\n" + `{"Id":1,"Code":"b"}`
 	dryRunImport := func(query string, file io.Reader) transfer.Report {

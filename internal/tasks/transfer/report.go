@@ -49,9 +49,10 @@ type Problem struct {
 	Line, Column int64 // 1-based position of the error if it is known, or else of the item
 	Byte         int64 // offset in the uncompressed text
 	Item         int64 // 0-based index of the item in the file, across all item types
-	Kind         string
-	ID           string `json:",omitempty"`
-	Message      string
+	// Kind is the type of the item, such as "Documents".
+	Kind    string
+	ID      string `json:",omitempty"`
+	Message string
 }
 
 func (p *Problem) String() string {
@@ -168,7 +169,7 @@ func (t *tally) report(message string) Report {
 	return r
 }
 
-// Total returns the number of items written.
+// TotalWritten returns the number of items written, of all types.
 func (r *Report) Total() (n int64) {
 	for c := range maps.Values(r.Items) {
 		n += c.WrittenCount

@@ -91,9 +91,11 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 }
 
 // finish checks that the database has as many documents, revisions and conflicting versions as the
-// header says, unless Keep has selected items. It then restores two values from the header: the
-// known vector, which is the change vector of all writes that the database has and on which new
-// replicas and subscriptions rely, and the last cluster-wide transaction.
+// header says, unless Keep has selected items. It then restores two values from the header:
+//   - The known vector (Header.Known) is the change vector of all writes that the database has. New
+//     replicas and subscriptions rely on it.
+//   - The last cluster-wide transaction that the database has applied is identified by
+//     Header.DecisionID and by its Raft index, Header.Decision, which is 0 if there was none.
 func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	h := r.header
 	stats, err := store.Stats(tx)
@@ -184,7 +186,7 @@ func (c *verbatimCommand) SizeBytes() int { return c.sizeBytes }
 type putVerbatim struct {
 	docstore.Document
 	contents *contentTracker
-	// isNew promises that nothing is stored under the ID, which holds for the first file of a
+	// isNew promises that nothing is stored under the ID, which is the case for the first file of a
 	// chain.
 	isNew bool
 }
@@ -195,6 +197,8 @@ func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (v *putVerbatim) SizeBytes() int { return len(v.Data) }
 
+// prepareVerbatimDocument prepares the restore of a document verbatim, that is, with its original
+// change vector, modification time, flags and lists of extensions.
 func (imp *importer) prepareVerbatimDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringField(meta, "@id")
@@ -224,8 +228,9 @@ func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
 	}}
 }
 
-// prepareKeptRevisions prepares a command that deletes the revisions of a document that the item
-// does not list; see exportKeptRevisions.
+// prepareKeptRevisions prepares the restore of an item that lists the remaining revisions of one
+// document. The command deletes the document's other revisions, which earlier files of the chain
+// restored; see exportKeptRevisions.
 func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	id := stringField(item, "Id")
 	text, _ := item.Field("Kept")
@@ -239,6 +244,8 @@ func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
+// prepareVerbatimConflictVersion prepares the restore of a conflicting version of a document, with
+// its original change vector.
 func prepareVerbatimVersion(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
 	doc, err := parseVersionDoc(item)

@@ -38,8 +38,9 @@ func (e *exporter) exportSubscriptions() error {
 	return nil
 }
 
-// prepareSubscription prepares the import of a subscription. Like an index, a subscription that
-// cannot be created here is skipped.
+// prepareSubscription prepares the import of a subscription. If Subscriptions.Put rejects it as
+// invalid or as a conflict, the subscription is skipped and does not count as a Problem, like an
+// index that cannot be created on this server.
 func (imp *importer) prepareSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
 	root := jsondoc.Doc(bytes.Clone(item)).Root()
 	if e.id = stringField(root, "SubscriptionName"); e.id == "" {

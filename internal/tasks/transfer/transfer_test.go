@@ -88,9 +88,9 @@ type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// A slow reader of an export must not block writes. When the writes need the memory that the
-// export's snapshot holds, the export continues from a newer snapshot, and the file still has every
-// document.
+// A client that reads an export slowly must not block writes to the database. When those writes
+// need the memory that the export's snapshot retains, the export continues from a newer snapshot,
+// and the file still has every document.
 func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
@@ -108,7 +108,7 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 		var file bytes.Buffer
 		writes := 0
 		slowWriter := writerFunc(func(p []byte) (int, error) {
-			for range 40 { // writes while the client is not reading
+			for range 40 { // the database is written to before the client accepts each piece of the export
 				writes++
 				put(t, db, fmt.Sprintf("docs/%d", writes*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, writes, pad))
 			}
@@ -132,7 +132,9 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	}
 }
 
-// Export and Import stop when their context is canceled or the file fails.
+// Export stops when writing the file fails, and when its context is canceled. Import stops when
+// reading the file fails, and keeps the documents that it has written so far. The file for the
+// import is the part that the canceled export wrote.
 func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	for i := range 3000 {

@@ -18,8 +18,9 @@ type transform struct {
 	limits  script.Limits
 }
 
-// newTransform compiles a script, which may run for stepsMax steps per document. It returns nil if
-// source is empty. It returns errNoScripts or the errors of script.Engine.Compile.
+// newTransform compiles a script, which may run for stepsMax steps (loop iterations and calls; see
+// script.Limits) per document. It returns nil if source is empty. The error is errNoScripts if the
+// database has no script engine, or else comes from script.Engine.Compile.
 func newTransform(db *database.DB, source string, stepsMax int) (*transform, error) {
 	if source == "" {
 		return nil, nil

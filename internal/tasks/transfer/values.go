@@ -35,8 +35,9 @@ func (e *exporter) exportIdentities() error {
 	})
 }
 
-// exportCompareExchange writes the compare-exchange values; an incremental backup writes only the
-// values that have changed since the previous backup.
+// exportCompareExchange writes the compare-exchange values. A backup also records in its position
+// the Raft index up to which it has the values, and an incremental backup writes only the values
+// that have changed after the previous backup's Raft index.
 //
 // It omits the atomic guards that cluster-wide transactions wrote, because an import derives them
 // from the change vectors of their documents (see isClusterWide). It includes the guards that
@@ -83,10 +84,10 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 	return err
 }
 
-// recordParts lists the fields of the database record that this version transfers, apart from
-// ongoing tasks (ongoing.go). It uses the names that clients give in the option
-// OperateOnDatabaseRecordType. An import applies the compression settings before the documents, and
-// the revisions configuration after them; see importRecord.
+// recordParts lists the parts (top-level properties) of the database record that this version
+// transfers, apart from ongoing tasks (ongoing.go). It uses the names that clients give in the
+// option OperateOnDatabaseRecordType. An import applies the compression settings before the
+// documents, and the revisions configuration after them; see importRecord.
 var recordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
 	string(state.Sorters), state.RecordBackups,
@@ -125,9 +126,9 @@ func (e *exporter) exportRecord() error {
 	return e.out.add(dump.DatabaseRecord, append(text, '}'))
 }
 
-// putCompareExchange stores compare-exchange values, overwriting existing ones. Each write has to
-// give the current index of its value, so putCompareExchange reads the indexes first, and tries
-// again if a value changes in between.
+// putCompareExchange stores compare-exchange values, overwriting existing ones. A write succeeds
+// only if it gives the Raft index at which its value was last changed. putCompareExchange therefore
+// reads these Raft indexes first, and tries again if a value changes in between.
 func (imp *importer) putCompareExchange(ctx context.Context, writes []values.ExchangeWrite) error {
 	for attempt := 0; ; attempt++ {
 		if err := imp.cluster.ViewValues(func(v *values.View) error {
@@ -150,8 +151,8 @@ func (imp *importer) putCompareExchange(ctx context.Context, writes []values.Exc
 }
 
 // importRecord applies the selected parts of a database record, except for the revisions
-// configuration. That is applied last, because otherwise each imported document would get an extra
-// revision.
+// configuration, which it saves for finishRecord. That configuration is applied after the
+// documents, because otherwise each imported document would get an extra revision.
 func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
 	var skipped []string
 	for name, value := range record.Fields() {
@@ -164,7 +165,8 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, not
 				return err
 			}
 		case !known || !slices.Contains(imp.options.OperateOnDatabaseRecordType, name):
-			// mention scalars, and arrays and objects that are not empty
+			// The note about skipped parts leaves out empty arrays and objects. The kinds below
+			// jsondoc.Array are the scalars.
 			if value.Len() > 0 || value.Kind() < jsondoc.Array {
 				skipped = append(skipped, name)
 			}

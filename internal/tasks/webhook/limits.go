@@ -28,7 +28,7 @@ const (
 	// recheckInterval is the pause after a local problem, such as a missing secret. It does not
 	// back off, because checking again does not burden the receiver.
 	recheckInterval = 2 * time.Second
-	// jitter is the fraction by which a pause may be shortened, so that subscriptions with the same
-	// receiver do not retry in lockstep.
+	// jitterFractionMax is the largest fraction by which a pause is randomly shortened, so that
+	// subscriptions with the same receiver do not retry in lockstep.
 	jitter = 0.2
 )

@@ -19,7 +19,7 @@ type message struct {
 }
 
 // newMessage builds a message from items, which are all or part of batch, and from all of the
-// batch's includes.
+// batch's includes (the related documents that the subscription's query asks for).
 func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item) *message {
 	// The message ID is derived only from values that a failover does not change, so that the
 	// receiver can recognize a repeated message even if another node sends it. It contains no dot,

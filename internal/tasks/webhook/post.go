@@ -33,10 +33,11 @@ const (
 // postResult is the result of one request.
 type postResult struct {
 	kind       resultKind
-	status     int                    // 0 if there was no response
+	status     int                    // HTTP status; 0 if there was no response
 	failed     []subscription.Failure // the failures that a 2xx response lists
 	retryAfter time.Duration          // the delay that the receiver requests
-	err        error                  // set unless the request was accepted; safe to show in the status
+	// set unless the request was accepted; has no secrets, so the subscription's status may show it
+	err error
 }
 
 // post sends msg once.

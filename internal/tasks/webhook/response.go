@@ -46,7 +46,8 @@ func parseFailures(body []byte, sent []subscription.Item) ([]subscription.Failur
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}
-		// a missing or invalid value gives 0, which selects the subscription's backoff
+		// A missing or invalid RetryAfter gives the delay 0, which selects the subscription's
+		// backoff.
 		delay, _ := timespan.Parse(stringField(item, "RetryAfter"))
 		delay = min(delay, documentRetryAfterMax)
 		failed = append(failed, subscription.Failure{
@@ -76,7 +77,7 @@ func stringField(object jsondoc.Value, name string) string {
 }
 
 // parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section
-// 10.2.3). It returns 0 for anything else.
+// 10.2.3), into a delay of at most retryAfterMax. It returns 0 for anything else.
 func parseRetryAfter(header string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
 		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second

@@ -14,12 +14,12 @@ import (
 // Options configures Run. All fields are required.
 type Options struct {
 	Database   string // the database name, sent to the receiver
-	DatabaseID string // the same on all nodes
+	DatabaseID string // the same on all nodes; message IDs are derived from it
 	// Policy restricts the addresses to which the webhook may connect.
 	Policy egress.Policy
 	// Secrets provides the signing secrets that the webhook names.
 	Secrets redact.Source
-	// Jitter returns a random number in [0, 1).
+	// Jitter returns a random number in [0, 1), which varies the pauses between requests.
 	Jitter func() float64
 }
 
@@ -33,7 +33,10 @@ func (e *GoneError) Error() string { return e.Reason }
 type Worker interface {
 	Next(ctx context.Context) (*subscription.Batch, error)
 	Ack(ctx context.Context, batchID string, failed []subscription.Failure) error
+	// Confirm checks that this node still owns the subscription. It does not confirm a batch.
 	Confirm(ctx context.Context) error
+	// Report shows in the subscription's status why the worker makes no progress. A nil err clears
+	// the report.
 	Report(err error)
 }
 

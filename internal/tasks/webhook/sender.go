@@ -26,12 +26,13 @@ type sender struct {
 }
 
 // deliver posts items, which are all or part of batch, until the receiver has accepted or rejected
-// each one, and returns those that have failed. The error is ctx.Err(), an error of the worker, or
+// each one, and returns the failures among them. The error is ctx.Err(), an error of the worker, or
 // a *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
 	msg, serverErrors := s.newMessage(batch, items), 0
 	for {
-		if err := s.worker.Confirm(ctx); err != nil { // another node may have taken over during a pause
+		// check the ownership, because another node may have taken over during a pause
+		if err := s.worker.Confirm(ctx); err != nil {
 			return nil, err
 		}
 		result := s.post(ctx, msg)
@@ -48,8 +49,8 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 		case result.kind == resultGone:
 			return nil, &GoneError{Reason: result.err.Error()}
 		case result.kind == resultRejected, result.kind == resultServerError && s.blamesDocuments(items, serverErrors):
-			// clear the worker's error, because this one is recorded with the failed documents
-			// instead
+			// Clear any earlier error from the subscription's status. result.err does not belong
+			// there, because it is recorded with the failed documents.
 			s.worker.Report(nil)
 			if len(items) == 1 || rejectsSender(result.status) {
 				return msg.failures(result.err), nil
@@ -77,10 +78,11 @@ func (s *sender) deliverEach(
 	return failed, nil
 }
 
-// blamesDocuments reports whether status 500 should count as a failure of the documents rather than
-// as an outage of the receiver. That requires a subscription with a retry limit, and a message that
-// has got that status serverErrorsMax times. A message with a document that was delivered before is
-// blamed at once, so that this document does not hold up the others again.
+// blamesDocuments reports whether a resultServerError (usually status 500) should count as a
+// failure of the documents rather than as an outage of the receiver. That requires a subscription
+// with a retry limit, and a message that has got that result serverErrorsMax times. A message is
+// blamed at once if one of its documents is being delivered for a second or later time (Item.Try >
+// 1), so that this document does not delay the others again.
 //
 // The only way to distinguish a bad document from a broken receiver is to send another document.
 // The backoff limits the damage of a wrong guess: only an accepted request resets it, so a receiver

@@ -62,6 +62,12 @@ type fixture struct {
 	bodies   []string
 }
 
+// newFixture returns a fixture that delivers batches, signed with the secret "new". The secret
+// "old" is valid too, "password" lacks the prefix whsec_, and "short" has too few bytes. The path
+// and the query of the URL contain tokens that no error may quote.
+//
+// The hosts local.test and link.test resolve to a loopback and a link-local address, which the
+// policy refuses. Every connection is an in-memory pipe to the fixture.
 func newFixture(batches ...[]string) *fixture {
 	fx := &fixture{batches: batches}
 	fx.def = state.Subscription{ID: 7, Name: `"orders"`}
@@ -113,8 +119,8 @@ func (fx *fixture) run(t *testing.T) string {
 	return strings.Join(fx.events, ", ")
 }
 
-// wantEvents runs the webhook and checks its events. The argument reported must occur in the
-// reported errors; if it is empty, there must be no errors.
+// wantEvents runs the webhook and checks its events. wantReported must be a substring of the errors
+// in fx.reported; if it is empty, there must be no errors.
 func (fx *fixture) wantEvents(t *testing.T, events, reported string) {
 	t.Helper()
 	if got := fx.run(t); got != events {
@@ -239,6 +245,9 @@ func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 	}
 }
 
+// The first three requests have the document a: one that gets status 503, its repetition a second
+// later, and a redelivery in another batch. They share a message ID, and the request with b has
+// another. Each request is signed with both secrets and with its own timestamp.
 func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
 	fx := newFixture(batchOf("a"), batchOf("a!"), batchOf("b")).respondWith("503")
 	fx.def.Webhook.PreviousSecretName = "old"
@@ -278,8 +287,8 @@ func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
 	check("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
 	check("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
-	// After a rejection, the documents are posted one by one, and only those that are rejected
-	// again fail. Status 401 would be the same for each, so all fail at once.
+	// After a rejection, the documents are posted one by one, and a document fails only if it is
+	// rejected again. Status 401 would be the same for each document, so all fail at once.
 	check("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`,
 		"413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
 	check("ab@0, ack -a -b", "401 Unauthorized", "401 private")

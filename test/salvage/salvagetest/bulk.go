@@ -33,7 +33,8 @@ func BuildBulkDocuments(t testing.TB, fs vfs.FS, dir string, megabytes int) (doc
 					return err
 				}
 				documents++
-				// 200 estimates the row's other fields, its index entries and free space in pages
+				// 200 bytes is an estimate for the row's other fields, its keys in the table's
+				// B+trees, and free space in pages.
 				written += len(doc) + 200
 			}
 			return nil

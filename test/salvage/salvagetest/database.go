@@ -51,9 +51,9 @@ type Database struct {
 // LiveDocument describes a document that exists in the final state.
 type LiveDocument struct {
 	JSON string
-	// SlotPage is the data page that holds the row, or the pointer to its overflow run. First and
-	// Last are the first and the last page that hold the row's bytes: either SlotPage, or the ends
-	// of the run.
+	// SlotPage is the data page with the row's slot. The slot holds either the row itself or, for a
+	// large row, a pointer to its overflow run. First and Last are the first and the last page that
+	// hold the row's bytes: either SlotPage, or the ends of the run.
 	SlotPage, First, Last page.No
 }
 
@@ -231,7 +231,8 @@ func (d *Database) openCompressor(t testing.TB) {
 	must(t, err)
 }
 
-// train trains the compression dictionaries with a committed transaction.
+// train ends the compression session of the committed transaction tx, if it has one, so that the
+// documents that tx wrote become samples. It then trains compression dictionaries on the samples.
 func (d *Database) train(t testing.TB, tx *storage.WriteTx) {
 	t.Helper()
 	if session := d.store.TakeSession(tx); session != nil {

@@ -3,6 +3,6 @@
 //
 // Start at Build (database.go), or at BuildFixture (fixture.go) for documents with extensions.
 // CorruptPages (corrupt.go) destroys pages based on a seed, and ReadDump (dump.go) reads a dump.
-// Only tests import this package. It depends on the document store and its trees, which package
-// salvage must not.
+// Only tests import this package. It depends on the document store and its trees, which
+// internal/documents/salvage must not import.
 package salvagetest

@@ -91,8 +91,9 @@ func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 }
 
 // addVersions adds the facts for the versions of a document in conflict. It adds nothing if all
-// versions are deletions, unless the list ends with a zero Version. addCurrent appends that marker,
-// which yields no fact itself, because it passes the versions one at a time.
+// versions are deletions, unless the list ends with a zero Version, which is only a marker and
+// yields no fact. addCurrent needs that marker because it passes the versions one at a time, and a
+// single deletion would otherwise be skipped.
 func (f Facts) addVersions(versions []docstore.Version) {
 	if docstore.MainVersion(versions) < 0 && versions[len(versions)-1].ID != "" {
 		return // nothing remains of a document whose versions are all deletions
@@ -197,8 +198,9 @@ func extensionOwner(fact string) (id string, ok bool) {
 	return id, kind == "attachment" || kind == "counter" || kind == "entry"
 }
 
-// FactDocumentID returns the ID of the document that a fact describes, or whose extension it
-// describes. ok is false for revisions, which are independent of their document.
+// FactDocumentID returns the ID of the document that a fact describes, or to which the fact's
+// attachment, counter or time series entry belongs. ok is false for conflicting versions, and for
+// revisions, which are independent of their document.
 func FactDocumentID(fact string) (id string, ok bool) {
 	if id, ok := extensionOwner(fact); ok {
 		return id, ok

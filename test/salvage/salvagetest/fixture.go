@@ -51,7 +51,8 @@ type FixtureShape struct {
 	Crash               bool // leave the files as a power cut would
 }
 
-// FixtureKey is the key of encrypted fixtures.
+// FixtureKey is the key of encrypted fixtures. It must equal the key of storagetest.Encryption,
+// with which BuildFixture encrypts them.
 var FixtureKey = [32]byte{1, 2, 3}
 
 // BuildFixture creates a database on an in-memory disk. The same shape always yields the same

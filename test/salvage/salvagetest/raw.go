@@ -15,7 +15,7 @@ import (
 )
 
 // BuildRaw creates an environment that stores the given values where a table would store its rows
-// (see package section), but without any table or index. The values need not be valid rows, so
+// (see package section), but without a table or its B+trees. The values need not be valid rows, so
 // tests use it for rows that no store would write.
 func BuildRaw(t testing.TB, values ...[]byte) *memfs.FS {
 	t.Helper()
@@ -64,8 +64,10 @@ func BuildRawDeleted(t testing.TB, n int, values ...[]byte) *memfs.FS {
 	return disk
 }
 
-// Fields returns the fields of a valid document row without a collection, for tests to modify. The
-// constants docrow.FieldKey to docrow.FieldData are their indexes.
+// Fields returns the fields of a valid document row without a collection, for tests to modify. In
+// order, they are the lowercase ID, the ID, the etag, the change vector, the modification time, the
+// flags, the collection's key, the collection's name, and the body. The constants docrow.FieldKey
+// to docrow.FieldData are their positions in the slice.
 func Fields(id string, etag int64, body []byte) [][]byte {
 	return [][]byte{
 		docrow.AppendFolded(nil, id), []byte(id), binary.BigEndian.AppendUint64(nil, uint64(etag)), []byte("A:1-2ZYfAzcv8Ee+U/12oFmTJQ"),

@@ -111,8 +111,9 @@ func (b *synctestBubble) draw() uint64 {
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
 	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1 << 60"},
-	// This edit is only for speed. A seed runs without garbage collection, so all its memory is
-	// new, and faults on small pages would take a third of its time.
+	// Ask for huge pages for the heap. This edit is only for speed. A seed runs without garbage
+	// collection, so all its memory is new, and faults on small pages would take a third of its
+	// time.
 	{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n", "\tsysHugePageOS(v, n)\n"},
 }
 

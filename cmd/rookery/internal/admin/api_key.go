@@ -53,6 +53,11 @@ func newAPIKeyCommand() *cobra.Command {
 
 // apiKey is an API key as it appears in requests and responses. ID identifies the key, and is not
 // secret. Key is the complete secret text, which only the response that creates the key contains.
+//
+// Account names the user or program that the key belongs to, and Name distinguishes the keys of one
+// account. SecurityClearance, or clearance for short, is the key's role on the whole server:
+// ValidUser, Operator or ClusterAdmin. For a ValidUser, Permissions maps the name of a database to
+// the level of access to it.
 type apiKey struct {
 	ID                 string `json:"Id,omitempty"`
 	Key, Account, Name string `json:",omitempty"`

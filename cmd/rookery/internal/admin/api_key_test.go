@@ -13,13 +13,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// runAPIKey runs a subcommand of "api-key", whose output or error must contain want; an empty want
-// requires that there is no output. wantStatus sends a request over plain HTTP, with X-Forwarded
-// headers that falsely claim a local TLS client, which the server must ignore.
+// The test creates an API key with the clearance Operator, uses it, edits it and revokes it. It
+// also makes likely mistakes: it tries to overwrite a key file, names a file that holds no key, and
+// passes the key itself in place of a file name or an ID. No error message may repeat the key.
 //
-// The test also makes likely mistakes: it tries to overwrite a key file, names a file that holds no
-// key, and passes the key itself in place of a file name or an ID. No error message may repeat the
-// key.
+// runAPIKey runs a subcommand of "api-key", whose output or error must contain want; an empty want
+// requires that there is no output.
+//
+// wantStatus sends a request over plain HTTP. Its X-Forwarded headers falsely claim a local TLS
+// client, and the server must ignore them. The status is 403 without a token, with the token of a
+// revoked key, and for /admin/cluster/reelect, which needs the clearance ClusterAdmin.
 func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	dir := t.TempDir()
 	httpsURL, httpURL, stop := clitest.StartSecured(t, dir)

@@ -125,6 +125,11 @@ func fetchAuditPage(ctx context.Context, source string, before uint64, size int)
 	return audit.List(ctx, vfs.OS(), dir, before, size)
 }
 
+// verifyAudit verifies the audit log at source, which is the URL of a node or a directory. A node
+// verifies its own log against its anchor (see fetchAnchor). A directory is checked against an
+// anchor only if clusterURL names a server from which to fetch it, and node names the node that
+// wrote the log. A directory without entries is an error, because it is probably the wrong
+// directory.
 func verifyAudit(ctx context.Context, source, clusterURL, node string) (report audit.Report, err error) {
 	if address := auditURL(source); address != "" {
 		if clusterURL != "" {

@@ -65,7 +65,12 @@ func newCertCommand() *cobra.Command {
 	return cmd
 }
 
-// certificate is a client certificate as it appears in requests and responses.
+// certificate is a client certificate as it appears in requests and responses. Thumbprint, the
+// SHA-1 hash of the certificate, identifies it. The field Certificate holds it in PEM format, in a
+// request that registers an existing certificate.
+//
+// SecurityClearance is its role on the whole server. For the clearance ValidUser, Permissions maps
+// the name of a database to the level of access to it.
 type certificate struct {
 	Name, SecurityClearance string
 	Permissions             map[string]string
@@ -108,7 +113,9 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 }
 
 // createCertificate asks the server to generate a certificate, and writes it with its private key
-// to fileName. It creates the file first, because the server returns the key only once.
+// to fileName. The response is a ZIP archive with both client.pfx and client.pem, and the extension
+// of fileName selects one of them. createCertificate creates the file first, because the server
+// returns the key only once.
 func createCertificate(cmd *cobra.Command, address, fileName string, c certificate) error {
 	ext := strings.ToLower(filepath.Ext(fileName))
 	if ext != ".pfx" && ext != ".pem" {

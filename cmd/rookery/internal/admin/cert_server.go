@@ -81,11 +81,13 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 // that is not due for renewal, and writes the current one to certificate.pem in dir. The directory
 // also holds the state of the ACME client between runs.
 func orderCertificateIfDue(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
-	// Catch signals so that the DNS hook is terminated too.
+	// Catch signals, so that an interrupt also terminates the program that --dns-hook names, if it
+	// is running.
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fsys := vfs.OS()
-	// Allow an ACME server on a loopback address, because the URL comes from the local user.
+	// A server refuses outgoing connections to loopback addresses by default. Allow them here,
+	// because the URL of the ACME server comes from the local user.
 	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, fsys, settings.CAPath)
 	if err != nil {
 		return err

@@ -83,9 +83,9 @@ func newClusterCommand() *cobra.Command {
 	return cmd
 }
 
-// newMembershipCommand returns a command that changes one node's membership in the cluster. The
-// command takes a URL and the tag of the node, sends the tag to the route with the given method and
-// path, and confirms the change with pastVerb, such as "promoted".
+// newMembershipCommand returns a command named verb that changes one node's membership in the
+// cluster. The command takes a URL and the tag of the node, and sends the tag to the route with the
+// given method and path. It then prints a confirmation that contains pastVerb, such as "promoted".
 func newMembershipCommand(use, short, method, path, pastVerb string) *cobra.Command {
 	return withForceFlag(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),

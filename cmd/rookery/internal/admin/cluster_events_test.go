@@ -16,8 +16,11 @@ import (
 )
 
 // A node crashes before its second event reaches the disk, and reuses that event's number after the
-// restart. The reader must print both events with that number, and must not print the first event
-// twice. It also replaces the control characters in the first event's text.
+// restart. The mock node responds with beforeCrash to the first request, and with afterCrash to the
+// later ones, which have the parameter "after".
+//
+// The eventReader must print both events with that number, and must not print the first event
+// twice. The eventReader must also replace the control characters in the first event's text.
 func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	t.Parallel()
 	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}

@@ -18,6 +18,8 @@ import (
 const suspendedText = "The observer is suspended: it changes no database group until 'rookery cluster resume'."
 
 // newObserverCommands returns the subcommands of "cluster" that inspect and control the observer.
+// The observer runs on the leader, and changes database groups when nodes fail or return: it
+// demotes, promotes, replaces and removes replicas. Each such change is one of its decisions.
 func newObserverCommands() []*cobra.Command {
 	var database string
 	decisions := cli.WithOutput(&cobra.Command{

@@ -16,9 +16,13 @@ import (
 
 // clusterReport is the response of /admin/cluster/status: one node's view of the whole cluster.
 //
-// LastHeard is the time of a node's last report, and nil if there was none. AwaySince is set once
-// the leader has marked a node that does not respond as "away" in the cluster state. A link is the
-// replication of a database from one node to another.
+// LastHeard is the time of a node's last health report, and nil if there was none. AwaySince is set
+// once the leader has marked a node that does not respond as "away" in the cluster state. Load.CPU
+// is the server's share of all cores, from 0 to 1, or nil if it is unknown.
+//
+// A link is the replication of a database from one node to another. Its Pending is the number of
+// changes that the node To has not received, and its Reason explains the lag. Events are listed
+// newest first.
 type clusterReport struct {
 	Upgrade           upgradeStatus
 	ObserverSuspended bool

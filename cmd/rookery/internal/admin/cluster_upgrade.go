@@ -11,9 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// upgradeStatus is a node's report on a rolling upgrade. Text describes State for the user. For
-// each node, Build is its product version, NewestVersion is the highest cluster version that this
-// build supports, and Obstacle explains why the node blocks the upgrade, if it does.
+// upgradeStatus is a node's report on a rolling upgrade. The upgrade is finished by raising the
+// cluster version, a number that determines which commands may appear in the Raft log, and so which
+// features are available.
+//
+// Text describes State for the user. For each node, Build is its product version, NewestVersion is
+// the highest cluster version that this build supports, and Obstacle explains why the node blocks
+// the upgrade, if it does.
 type upgradeStatus struct {
 	State, Text string
 	Nodes       []struct {

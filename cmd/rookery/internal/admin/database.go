@@ -88,6 +88,10 @@ func newDatabaseActionCommand(verb, short, outcome string, action func(context.C
 // databaseInfo is an entry of the list of databases. Every node can report it, even for a disabled
 // database. LockMode is "Unlock" if the database may be deleted. Backup.LastProven is when a backup
 // last passed a restore drill, and zero if none has.
+//
+// NodesTopology lists the tags of the nodes that have a replica, by the role of that replica. Its
+// two maps are keyed by tag. Despite its name, PromotablesStatus has the status of rehabs as well
+// as of promotables. DemotionReasons says why each rehab is no longer a member.
 type databaseInfo struct {
 	Name, LockMode        string
 	Disabled, IsEncrypted bool
@@ -171,7 +175,8 @@ func newDatabaseCreateCommand() *cobra.Command {
 		var created struct{ Topology struct{ Members []string } }
 		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases",
 			cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
-		// A conflict can mean that another caller created the database first.
+		// The status 409 (Conflict) can mean that another caller has created the database since the
+		// check above.
 		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusConflict && ifMissing {
 			if _, lookupErr := getDatabaseInfo(cmd.Context(), db); lookupErr == nil {
 				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)

@@ -131,6 +131,8 @@ func newStorageCommand() *cobra.Command {
 every table and tree.`))
 }
 
+// newDatabaseRecordCommand returns "database record", which prints the database record: the whole
+// configuration of a database, as the cluster stores it.
 func newRecordCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/record",
 		cli.DatabaseCommand("record URL/DATABASE", "Print the whole configuration of a database as JSON", cobra.ExactArgs(1),

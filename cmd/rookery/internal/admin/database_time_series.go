@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// rawPolicyName is the name of the policy for entries that are not rolled up.
+// rawPolicyName is the name of the raw policy, which sets how long the original entries of time
+// series are kept. All other policies are rollups, which aggregate entries over intervals of time.
 const rawPolicyName = "rawpolicy"
 
 func newTimeSeriesPolicyCommand() *cobra.Command {

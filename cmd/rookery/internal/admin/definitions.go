@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
+// newDefinitionsCommand returns the command "definitions". A definition is the JSON description of
+// one index, task, policy or similar part of a database's configuration. The subcommands keep each
+// definition in its own file.
 func newDefinitionsCommand() *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{
 		Use: "definitions", Short: "Keep indexes, tasks and policies in files, and apply them to other environments",

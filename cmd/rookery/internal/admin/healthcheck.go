@@ -21,8 +21,9 @@ import (
 )
 
 // newHealthcheckCommand returns "healthcheck". It checks a database with the database's own route,
-// and a server with /info/tcp or, for --local, /build/version. The query parameters make those two
-// routes fail on a node that its cluster refuses.
+// and a server with /info/tcp or, for --local, /build/version. Those two are ordinary routes, so a
+// query parameter marks the request as a health check. Such a request fails if the node is
+// excluded, that is, if the other nodes of its cluster refuse its connections.
 //
 // A path in the URL is either a database or the prefix under which a proxy serves the server. It is
 // taken as a prefix if it has several segments, or if the API responds under it.

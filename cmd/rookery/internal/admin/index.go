@@ -51,6 +51,9 @@ func newIndexCommand() *cobra.Command {
 	return cmd
 }
 
+// newIndexListCommand returns "index list", whose columns have the names that the API uses. State
+// is the condition of the index: Normal, Idle, Disabled or Error. Status says whether it is
+// indexing: Running, Paused or Disabled.
 func newIndexListCommand() *cobra.Command {
 	type index struct {
 		Name, Type, State, Status, Priority string

@@ -77,6 +77,10 @@ func listTerms(cmd *cobra.Command, db cli.Remote, args []string) error {
 	return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows, "No terms. 'rookery index show' prints the definition with its fields."))
 }
 
+// listBatches implements "index performance". An index processes changes in batches, and the
+// command prints a row for each recent one. InputCount counts the items passed to the index's maps,
+// OutputCount counts the entries that the maps produced, and EndedBy is the reason why the batch
+// ended.
 func listBatches(cmd *cobra.Command, db cli.Remote, args []string) error {
 	type batch struct {
 		Started                              string

@@ -69,8 +69,9 @@ func (placement *replicaPlacement) describeRemoval(tag string, lastProvenBackup 
 }
 
 // guardLastReplicas adds a safety check to a command that removes a node and whose arguments are a
-// URL and a tag. The check prints what will be removed. It fails if the node has the last complete
-// replica of a database, unless the user has named that database with --lose.
+// URL and a tag. The check prints what will be removed. It fails if the node hosts a database that
+// has no member on another node, unless the user has named that database with --lose. The message
+// calls that the last complete replica, because promotables and rehabs may lack documents.
 func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 	allowedLosses := cmd.Flags().StringArray("lose", nil,
 		"go on even though the node has the last complete replica of this `database`; can be repeated")
@@ -87,7 +88,8 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 		lastReplicaOf = slices.DeleteFunc(lastReplicaOf, func(name string) bool {
 			return slices.ContainsFunc(*allowedLosses, func(named string) bool { return strings.EqualFold(named, name) })
 		})
-		// The server itself refuses to remove the only node.
+		// If the node is the only one in the cluster, let the request through: the server refuses
+		// it, and --lose would not help.
 		if len(lastReplicaOf) == 0 || len(placement.Nodes) == 1 {
 			return nil
 		}

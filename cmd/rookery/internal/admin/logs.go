@@ -206,7 +206,9 @@ func newRequestsCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/traffic-watch", cmd)
 }
 
-// feedMessage is a WebSocket message of the server's live log or traffic watch.
+// feedMessage is a message from one of the server's two live feeds, which are WebSockets. The feed
+// of the log sets Lines. The traffic watch, which is the feed of completed HTTP requests, sets
+// Requests. Neither is related to the change feed of a database.
 type feedMessage struct {
 	// Lost is the number of entries that the server dropped because the client read too slowly.
 	Lost     int64

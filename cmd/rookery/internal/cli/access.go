@@ -62,7 +62,9 @@ func annotate(cmd *cobra.Command, key, value string) {
 	cmd.Annotations[key] = value
 }
 
-// addPermissionHelp appends the required permission to the long help of cmd and its subcommands.
+// addPermissionHelp appends the required permission to the long help of cmd and its subcommands. If
+// the database in a command's URL is optional, the command declares only the route for a database.
+// Without a database it acts on the whole server, so the help also names access.Operate.
 func addPermissionHelp(cmd *cobra.Command) {
 	if a, _ := DeclaredAccess(cmd); a.Route != "" {
 		permission := a.Permission

@@ -116,7 +116,7 @@ func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {
 	return key, nil
 }
 
-// ReadFileOrStdin reads the named file. If name is "-", it reads from the reader in.
+// ReadFileOrStdin reads the named file, or stdin if name is "-".
 func ReadFileOrStdin(in io.Reader, name string) ([]byte, error) {
 	if name == "-" {
 		return io.ReadAll(in)

@@ -51,16 +51,16 @@ func (o Object) Remove(name string) bool {
 	return existed
 }
 
-// Configuration describes a part of the database record that one command both shows and changes.
-// Verb is the name of that command, and Short is its short help.
+// Configuration describes a part of a database's configuration, such as expiration, that one
+// command both shows and changes. Verb is the name of that command, and Short is its short help.
 type Configuration struct {
 	Verb, Short string
 	// Path is the route of the configuration: GET Path reads it, and POST "/admin"+Path replaces
 	// it.
 	Path    string
 	Default Object // the configuration in effect if the database has none
-	// Change applies the flags of cmd to the current configuration c. It is called only if the user
-	// gave a flag other than --output.
+	// Change applies the flags of cmd to the given Object, which holds the current configuration.
+	// It is called only if the user gave a flag other than --output.
 	Change func(cmd *cobra.Command, c Object) error
 
 	// Read and Write load and store the configuration if Path is empty.
@@ -114,8 +114,8 @@ func WithEnableFlags(cmd *cobra.Command, feature string) *cobra.Command {
 	return cmd
 }
 
-// ApplyEnableFlags sets the property Disabled of c if a flag of [WithEnableFlags] was given. A flag
-// that is set to false acts like the other flag: --enable=false disables.
+// ApplyEnableFlags sets the property Disabled of config if a flag of [WithEnableFlags] was given. A
+// flag that is set to false acts like the other flag: --enable=false disables.
 func ApplyEnableFlags(cmd *cobra.Command, c Object) {
 	for flag, disables := range map[string]bool{"enable": false, "disable": true} {
 		if on, _ := cmd.Flags().GetBool(flag); cmd.Flags().Changed(flag) {
@@ -124,7 +124,7 @@ func ApplyEnableFlags(cmd *cobra.Command, c Object) {
 	}
 }
 
-// SetIfChanged sets c[name] to value if the user gave the named flag.
+// SetIfChanged sets config[name] to value if the user gave the named flag.
 func SetIfChanged(cmd *cobra.Command, flag string, c Object, name string, value any) {
 	if cmd.Flags().Changed(flag) {
 		c[name] = value

@@ -52,7 +52,8 @@ func IsTerminal(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
 }
 
-// Update shows that done of total units are complete, unless the previous update was too recent.
+// Update shows the fraction done/total of the work as complete, unless the previous update was too
+// recent.
 func (p *Progress) Update(done, total int64) {
 	now := p.now()
 	if now.Before(p.nextUpdate) {

@@ -17,8 +17,9 @@ import (
 // RemoteError is an error response from a server.
 type RemoteError struct {
 	Message string
-	// Type is the name of the exception, with its namespace (see IsException), or
-	// foreignResponseType.
+	// Type classifies the error. For compatibility with RavenDB, the API uses the full names of
+	// .NET exception classes for that (see IsException). Type is foreignResponseType if the
+	// response is not from a Rookery server.
 	Type string
 	// Problem is the problem type of RFC 9457. The field exists because encoding/json matches names
 	// case-insensitively, and would otherwise overwrite Type with the property "type".

@@ -13,7 +13,8 @@ import (
 )
 
 // TerminalSafe returns a writer that escapes control characters if w is a terminal, and w itself
-// otherwise. It keeps text from a database from sending commands to the user's terminal.
+// otherwise. Without it, text stored in a database could send escape sequences to the user's
+// terminal.
 func TerminalSafe(w io.Writer) io.Writer {
 	if IsTerminal(w) {
 		return &escapingWriter{w: w}

@@ -43,8 +43,9 @@ func installUsageChecks(cmd *cobra.Command) {
 		installUsageChecks(sub)
 	}
 	cmd.SetFlagErrorFunc(explainFlagError)
-	// For a command that is not runnable, Cobra would respond to any unknown word by printing the
-	// help and exiting with 0.
+	// A command without a run function only holds subcommands. Cobra would respond to any unknown
+	// word after it by printing the help and exiting with 0. Give it a run function, so that Cobra
+	// validates its arguments and the unknown word is an error.
 	if !cmd.Runnable() {
 		annotate(cmd, groupAnnotation, "true")
 		cmd.Args = rejectUnknownCommand

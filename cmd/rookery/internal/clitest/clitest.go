@@ -56,8 +56,13 @@ func StartSecured(t *testing.T, dir string) (httpsURL, httpURL string, stop func
 }
 
 // StartSample starts an in-memory server with the database "shop", and returns the URL of that
-// database as a user would type it: http://HOST:PORT/shop. The database has the documents herons/1
-// to herons/3 in the collection Herons.
+// database as a user would type it: http://HOST:PORT/shop. The database has these documents in the
+// collection Herons:
+//
+//	ID        Name                Weight  Seen
+//	herons/1  Ash                 1.5     ["Bern"]
+//	herons/2  Birch, the younger  2
+//	herons/3  Cedar               null
 func StartSample(t *testing.T) string {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + t.TempDir(), "--RunInMemory=true"},
@@ -81,7 +86,8 @@ func StartSample(t *testing.T) string {
 		}
 	}
 	put("/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
-	// The order matters: subscriptions deliver the documents in the order of these writes.
+	// The order matters: subscriptions deliver the documents in the order of these writes. The loop
+	// completes each body with its metadata and its closing brace.
 	for i, body := range []string{
 		`{"Name":"Ash","Weight":1.5,"Seen":["Bern"]`,
 		`{"Name":"Birch, the younger","Weight":2`,

@@ -116,9 +116,10 @@ func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 	return err
 }
 
-// newDocumentListCommand returns "document list", which uses one of two routes. With --collection,
-// each result has the properties of a row itself. Otherwise the same values are in the result's
-// @metadata. The command decodes both forms and takes the one that is not empty.
+// newDocumentListCommand returns "document list", which uses one of two routes. The route for
+// --collection returns the ID, collection, modification time and change vector as top-level
+// properties of each result. The other route returns them in the result's @metadata. The command
+// decodes both forms and takes the one that is not empty.
 func newDocumentListCommand() *cobra.Command {
 	var collection, prefix string
 	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1),
@@ -193,8 +194,11 @@ func storeDocument(cmd *cobra.Command, db cli.Remote, id string, doc json.RawMes
 }
 
 // setCollection returns doc with collection in its metadata, which becomes the last property. It
-// preserves the order of the other fields and the exact text of their numbers. It returns doc
-// unchanged if collection is empty, and a usage error if doc names a different collection.
+// returns doc unchanged if collection is empty, and a usage error if doc names a different
+// collection.
+//
+// setCollection preserves the order of the other fields and the exact text of their numbers. It
+// gets the order from cli.ParseRow, and skips the column for the document ID that ParseRow adds.
 func setCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
 	if collection == "" {
 		return doc, nil

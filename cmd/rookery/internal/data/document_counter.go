@@ -57,8 +57,8 @@ func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter,
 	return resp.Counters, err
 }
 
-// changeCounter applies an operation to a counter of a document, and returns the counter's new
-// value, or 0 if the response has no value.
+// changeCounter applies a change, whose Type is "Increment" or "Delete", to a counter of a
+// document. It returns the counter's new value, or 0 if the response has no value.
 func changeCounter(cmd *cobra.Command, db cli.Remote, id string, operation cli.Object) (int64, error) {
 	var resp struct{ Counters []remoteCounter }
 	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{operation}}}}

@@ -39,8 +39,8 @@ type patchResult struct {
 	Debug            struct{ Info []string }
 }
 
-// printScriptOutput prints to standard error the lines that the script wrote with its function
-// output.
+// printScriptOutput prints to standard error the lines that the patch script wrote by calling
+// output().
 func (p *patchResult) printScriptOutput(cmd *cobra.Command) {
 	for _, line := range p.Debug.Info {
 		cli.Notef(cmd, "output: %s", line)
@@ -88,8 +88,9 @@ type byQueryFlags struct {
 	rate                       uint32
 }
 
-// newCommand returns a command that takes URL/DATABASE QUERY, and binds its flags to flags. The
-// command calls run with the query and its parameters, as the JSON object that the API expects.
+// newCommand returns a command that takes URL/DATABASE QUERY, and stores the values of its flags in
+// the receiver. The command calls run with the query and its parameters, as the JSON object that
+// the API expects.
 func (flags *byQueryFlags) newCommand(
 	name, short, dryRunHelp string, run func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
 ) *cobra.Command {

@@ -127,8 +127,11 @@ func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportF
 }
 
 // export requests an export and copies the response to w. options is the JSON from
-// transferFlags.options. If the response ends early, export gets the cause from the state of the
-// operation.
+// transferFlags.options.
+//
+// The server runs the export as an operation, under an ID that export reserves first. A response
+// that ends early cannot carry an error message, so export then gets the cause from the state of
+// that operation.
 func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte, w io.Writer) error {
 	ctx := cmd.Context()
 	id, err := db.ReserveOperationID(ctx)

@@ -29,8 +29,9 @@ type importFlags struct {
 	dryRun, newIDs, singlePass bool
 }
 
-// importParameters lists the flags that are passed to the server unchanged. The name of each flag
-// is the name of its query parameter in kebab case.
+// importParameters lists the URL parameters of the import route whose values come unchanged from a
+// flag. The field name is the name of the parameter; the flag has that name in kebab case (see
+// flagName).
 var importParameters = []struct {
 	name, usage string
 	repeated    bool
@@ -105,8 +106,8 @@ with --source for the same effect.`,
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
 }
 
-// flagName returns the flag for a query parameter, such as "date-order" for "dateOrder". The one
-// exception to kebab case is "maxErrors", whose flag is --errors.
+// flagName returns the flag for a URL parameter of the import route, such as "date-order" for
+// "dateOrder". The one exception to kebab case is "maxErrors", whose flag is --errors.
 func flagName(name string) string {
 	if name == "maxErrors" {
 		return "errors"
@@ -138,8 +139,9 @@ type importFile struct {
 	retyped []dump.Column
 }
 
-// resolveFiles checks all named files and chooses their sources (see importFile.source). It runs
-// before the first import, so that a misspelled name stops the command before anything is written.
+// resolveFiles checks all named files, chooses their sources (see importFile.source), and gives the
+// marker from --resume to the first file. It runs before the first import, so that a misspelled
+// name stops the command before anything is written.
 //
 // A name in /dev, such as /dev/stdin, counts as a stream even if a regular file is behind it.
 // Without --source, a stream gets a random source, because the next stream of that name may have
@@ -181,8 +183,8 @@ func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
 	return files, nil
 }
 
-// params returns the query parameters for importing file, and the options that the server will
-// parse from them.
+// params returns the URL parameters for importing file, and the options that the server will parse
+// from them.
 func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOptions, error) {
 	params := url.Values{"maxErrors": {strconv.Itoa(f.errorsMax)}}
 	setIfNotEmpty := func(name, value string) {
@@ -209,7 +211,7 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 	return params, o, err
 }
 
-// parseImportOptions parses query parameters as the server will. It reports an invalid value as a
+// parseImportOptions parses URL parameters as the server will. It reports an invalid value as a
 // usage error that names the flag instead of the parameter.
 func parseImportOptions(params url.Values) (o transfer.ImportOptions, err error) {
 	err = o.SetParameters(func(name string) []string { return params[name] })

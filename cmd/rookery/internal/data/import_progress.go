@@ -25,7 +25,7 @@ const (
 // is the only record of how far the import got.
 type importWatcher struct {
 	db cli.Remote
-	// idParams holds the query parameter that names the import's operation.
+	// idParams holds the URL parameter with the ID of the import's operation.
 	idParams   url.Values
 	stop       func() // stops the polling goroutine and waits for it
 	lastReport importReport
@@ -35,8 +35,9 @@ type importWatcher struct {
 // server becomes unreachable, which the upload request would not notice while it is blocked on
 // standard input.
 //
-// The server counts as reachable if it responds to a poll, even with an error, or if more of upload
-// has been read since the previous poll.
+// The argument content is the reader from which the upload request takes the file. The server
+// counts as reachable if it responds to a poll, even with an error, or if the request has read more
+// of the file since the previous poll.
 func watchImport(ctx context.Context, db cli.Remote, id string, upload *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -55,8 +56,9 @@ func watchImport(ctx context.Context, db cli.Remote, id string, upload *progress
 }
 
 // poll fetches the state of the operation, updates w.lastReport from it, and reports whether the
-// import has ended. A progress report without a marker says nothing about how far the import got,
-// and is ignored.
+// import has ended. It ignores an intermediate report that has no marker (Mark, the position in the
+// file up to which everything is written), because such a report says nothing about how far the
+// import got.
 func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 	var state struct {
 		Status           string
@@ -98,14 +100,14 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// progressReader wraps a reader, and shows how much of it has been read.
+// progressReader wraps a reader, and shows in a progress bar how much of it has been read.
 type progressReader struct {
 	src io.Reader
 	// total is the size of src in bytes. If it is 0, no progress is shown.
 	total     int64
 	bytesRead atomic.Int64
 
-	mu       sync.Mutex    // mu guards progress, because a request can end while its body is still being read.
+	mu       sync.Mutex    // mu guards bar, because a request can end while its body is still being read.
 	progress *cli.Progress // nil after the method end has been called
 }
 
@@ -129,7 +131,8 @@ func (r *progressReader) end() {
 	}
 }
 
-// endProgress erases the progress bar of file, if it has one, so that a report can be printed.
+// endProgress erases the progress bar if content is a progressReader, so that a report can be
+// printed.
 func endProgress(file io.Reader) {
 	if reader, ok := file.(*progressReader); ok {
 		reader.end()

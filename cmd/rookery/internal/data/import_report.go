@@ -69,9 +69,10 @@ func printProblems(w io.Writer, file importFile, r *importReport, limit int) {
 }
 
 // printCounts prints a line for each item type, with writtenLabel after the number of written
-// items. If some of the written documents were not new, it breaks their number down into new,
-// unchanged, replacing and duplicate documents. Of those, a count of 0 is shown only for new
-// documents.
+// items. If some of the written documents were not new, it breaks their number down into new
+// documents, documents that the database already had unchanged, documents that replaced an existing
+// one, and duplicates of an ID that occurs earlier in the file. Of these four counts, only the
+// first is shown if it is 0.
 func printCounts(w io.Writer, r *importReport, writtenLabel string) {
 	for _, kind := range slices.Sorted(maps.Keys(r.Items)) {
 		c := r.Items[kind]

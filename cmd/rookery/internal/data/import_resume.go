@@ -16,10 +16,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// printResumeHint prints how far an interrupted import got, and the command that resumes it. If
-// final is false, the server may have written more than lastReport shows.
+// printResumeHint prints how far an interrupted import of file got, and the command that resumes it
+// and then imports the remaining files of the command line. If final is false, the server may have
+// written more than lastReport shows.
 func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, lastReport *importReport, final bool) {
-	// An empty or invalid marker parses as the zero Mark, and the import then starts over.
+	// The marker is the position in the file up to which everything is written. An empty or invalid
+	// marker parses as the zero Mark, and the import then starts over.
 	mark, _ := dump.ParseMark(cmp.Or(lastReport.Mark, file.resume))
 	if file.resume = ""; mark.Items > 0 {
 		file.resume = mark.String()

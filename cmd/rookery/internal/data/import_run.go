@@ -32,8 +32,9 @@ type importRun struct {
 	options []byte
 }
 
-// importAll imports the named files in order, and stops at the first error. A dry run continues
-// with the next file, unless it was interrupted or the error is a usage error.
+// importAll imports the named files in order, and stops at the first error. A dry run instead
+// continues with the next file after an error, unless the run was interrupted or the error is a
+// usage error.
 func (r *importRun) importAll(names []string) error {
 	files, err := r.flags.resolveFiles(names)
 	if err != nil {
@@ -155,8 +156,8 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 }
 
 // simplifyConnectionError removes the URL of the request, with its many parameters, from err. If
-// the request failed because the local file could not be read, it returns that error; otherwise it
-// reports a lost connection.
+// the request failed because the local file could not be read, it returns the file's error. It
+// reports any other *url.Error as a lost connection, and returns all remaining errors unchanged.
 func simplifyConnectionError(err error) error {
 	if cause, ok := errors.AsType[*os.PathError](err); ok {
 		return cause
@@ -185,8 +186,8 @@ func (r *importRun) commandLineToCreateDatabase() string {
 
 // dryRun shows what an import of the file would do.
 func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Reader, params url.Values) error {
-	// A server that does not know the parameter dryRun would import the file, so probe it with an
-	// empty array first.
+	// An old server that does not know the parameter dryRun would really import the file. So first
+	// send a dry run of an empty array, whose report shows whether the server knows the parameter.
 	report, err := r.send(ctx, strings.NewReader("[]"), url.Values{"dryRun": {"true"}})
 	switch {
 	case isMissingDatabase(err):
@@ -229,19 +230,20 @@ func (r *importRun) dryRunLocally(ctx context.Context, content io.Reader, params
 	report.Warnings = append(report.Warnings, warning)
 	endProgress(content)
 	if err != nil {
-		// Drop the error's kind, so that it is not a usage error: the file is at fault, not the
-		// command line.
+		// Keep only the text of the error. An error of kind fault.Invalid counts as a usage error,
+		// but here the file is at fault, not the command line.
 		err = errors.New(err.Error())
 	}
 	return &report, err
 }
 
-// send streams file to the server as a multipart form, and returns the server's report.
+// send streams content to the server as the file of a multipart form, and returns the server's
+// report.
 func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values) (*importReport, error) {
 	defer endProgress(file)
 	body, w := io.Pipe()
-	// Close the pipe on cancellation. The request waits for its body, and a read from standard
-	// input may block indefinitely.
+	// Close the pipe on cancellation. Otherwise the canceled request would keep waiting for its
+	// body, because a read from standard input may block indefinitely.
 	defer context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })()
 	form := multipart.NewWriter(w)
 	go func() { // This goroutine ends with the request, which closes body.

@@ -10,7 +10,8 @@ import (
 
 // Two files have the same base name, so the IDs of the second are derived from its whole path. The
 // resume command must pass that path as --source, which takes a single file, so each file gets its
-// own command.
+// own command. The marker at which the first file stopped (3:4) must replace the marker of the
+// original command line (1:2).
 func TestImport_ResumeCommandKeepsEachSource(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the command is quoted for another shell")

@@ -215,7 +215,8 @@ func (qr *queryRunner) printSummary(resp *queryResponse) {
 	resp.printNotes(qr.stderr)
 }
 
-// post sends a query with its parameters, and calls read with the body of a successful response.
+// post sends the query in text, with the values of its $parameters from qr.params, to path. It
+// calls read with the body of a successful response.
 func (qr *queryRunner) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
 	body := map[string]any{"Query": text, "QueryParameters": qr.params}
 	if qr.flags.wait > 0 {

@@ -33,7 +33,7 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	wantOutput("", weightQuery, "-p", "least=5", "-o", "csv")
 	wantOutput("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
 	wantOutput("[]\n", weightQuery, "-p", "least=5", "-o", "json")
-	// A value that is not JSON is a string.
+	// A parameter value that is not valid JSON, such as Cedar, is sent as a string.
 	wantOutput("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv")
 	wantOutput("collection/Herons: the query needs no index: it reads the documents themselves\n", "from Herons", "--explain")
 	wantOutput("Auto/Herons/ByNameAndWeight: it does not index Seen\n", "from Herons where Seen = 'Bern'", "--explain")
@@ -105,7 +105,8 @@ func TestIsReadyToRun_WaitsForOpenBracketsAndQuotes(t *testing.T) {
 	check("from Orders)", true) // This is invalid, but more input would not fix it.
 }
 
-// The completer starts with its names and fields already cached, so it needs no server.
+// The completer starts with its names and fields already cached, so it needs no server. The keys of
+// fieldCache are from clauses in lower case.
 func TestComplete_SuggestsNamesFieldsAndKeywords(t *testing.T) {
 	c := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fieldCache: map[string][]string{
 		"from 'orders'": {"Freight", "ShipTo", "ShipTo.City"}, "from index 'orders/bycity'": {"City"},

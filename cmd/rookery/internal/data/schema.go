@@ -52,10 +52,13 @@ values. The figures come from a sample that is spread over the whole collection,
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/collections/schema", cmd)
 }
 
-// collectionSchema is the server's description of the fields of a collection. The server examined
-// Sampled of the collection's Documents; Truncated means that it reached a limit, so that Fields is
-// incomplete. For each field, Count is the number of sampled documents that have it, and Types
-// gives that number for each JSON type.
+// collectionSchema is the server's description of the fields of a collection. Documents is the
+// number of documents in the collection, and Sampled is the number that the server examined.
+// Truncated means that some documents were too wide or too deep to examine completely, so that
+// Fields is incomplete.
+//
+// For each field, Count is the number of examined documents that have it, Types gives that number
+// for each JSON type, and Samples holds example values.
 type collectionSchema struct {
 	Collection string
 	Documents  int64

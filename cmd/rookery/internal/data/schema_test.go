@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// The first three arguments of check are texts that the standard output, the standard error and the
+// command's error must contain; an empty wantErr means that the command must succeed. The standard
+// input and the command line follow.
 func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	t.Parallel()
 	db := clitest.StartSample(t)
@@ -28,8 +31,8 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	check("", "", "--sample can be", "", "schema", db, "--sample=0")
 	check("Herons: 3 documents\n", "", "", ".schema Herons\n", "shell", db)
 	const hint = `hint: No document in Herons has the field "Weihgt". Did you mean "Weight"?`
-	// The default format uses a streaming query, and a table an ordinary one. Both must show the
-	// hint.
+	// The default output format uses the route for streaming queries, and "-o table" uses the
+	// ordinary query route. Both must show the hint.
 	check("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt")
 	check("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt", "-o", "table")
 	check("", `hint: The collection "Heron" has no documents. Did you mean "Herons"?`, "", "from Heron;\n", "shell", db)

@@ -54,7 +54,8 @@ func (c *demoClient) snapshot() clientStats {
 	return c.stats
 }
 
-// RoundTrip records which node accepts a write, because the Go client does not expose that.
+// RoundTrip records which node accepts a write, because the Go client does not expose that. The Go
+// client sends its writes to the route /bulk_docs.
 func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := c.transport.RoundTrip(req)
 	if err == nil && resp.StatusCode < http.StatusMultipleChoices && strings.HasSuffix(req.URL.Path, "/bulk_docs") {

@@ -32,8 +32,8 @@ const (
 	nodesMax = 7
 )
 
-// shortTimeouts are settings that make the observer act within seconds, where a real cluster waits
-// for minutes.
+// shortTimeouts are settings that make the leader's observer detect a failed node, and demote and
+// replace its replicas, within seconds. A real cluster waits for minutes.
 var shortTimeouts = []string{
 	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1",
 	"--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
@@ -137,7 +137,8 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	return nil
 }
 
-// waitUntilJoined waits until n has received the state of the cluster that it is joining.
+// waitUntilJoined waits until n has received the state of the cluster that it is joining. Until
+// then, the state of n lists only n itself.
 func waitUntilJoined(ctx context.Context, n *launch.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, n.Server.Config().Cluster.OperationTimeout)
 	defer cancel()
@@ -165,8 +166,9 @@ func (d *clusterDemo) adminCertFile() string {
 	return ""
 }
 
-// createDatabases creates the sample database on all nodes and, if there are enough nodes, the
-// database Sessions on two of them. It then prints how to reach the cluster.
+// createDatabases creates the sample database on all nodes. If there are more than sessionsReplicas
+// nodes, so that one is left to take a replacement replica, it also creates sessionsDatabase. It
+// then prints how to reach the cluster, and how much time has passed since startTime.
 func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) error {
 	seedURL, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
@@ -238,7 +240,9 @@ func (d *clusterDemo) killAll() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, node := range d.nodes {
-		node.faults.clearAll() // Clear the faults first, because closing a node waits for its disk.
+		// Clear the faults first, because killing a node waits for its disk operations, and would
+		// hang on a stalled disk.
+		node.faults.clearAll()
 	}
 	for _, node := range slices.Backward(d.nodes) {
 		if node.running != nil {

@@ -22,8 +22,8 @@ const (
 	// fillerBatchBytesMax and fillerBatchBytesMin bound the size of the batches of filler documents
 	// (the collection Ballast) that use up a database's preallocated space on a full disk.
 	fillerBatchBytesMax, fillerBatchBytesMin = 1 << 20, 64
-	// fillerDocumentBytes is small enough to fit into one page, so that single free pages are used
-	// up too.
+	// fillerDocumentBytes is small enough for a document to fit into one 8 KiB page of the data
+	// file, so that isolated free pages are used up too.
 	fillerDocumentBytes = 7 << 10
 	// fillerDocumentsMax bounds the number of filler documents of a node. That many are more than
 	// enough, because a database's files preallocate only some megabytes.
@@ -227,7 +227,9 @@ func (d *clusterDemo) partitionLocked(words []string) error {
 func (d *clusterDemo) killLocked(node *demoNode) error {
 	running := node.running
 	node.running = nil
-	node.faults.clearAll() // Clear the faults first, because closing a node waits for its disk.
+	// Clear the faults first, because killing a node waits for its disk operations, and would hang
+	// on a stalled disk.
+	node.faults.clearAll()
 	fmt.Fprintf(d.out, "node %s was killed\n", node.tag)
 	return running.Kill()
 }

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// sessionsDatabase is a database that is not on all nodes, so that a lost replica can be
-	// replaced.
+	// sessionsDatabase is a database that has only sessionsReplicas replicas. The demo can
+	// therefore show how the cluster replaces a lost replica, which needs a node that has none yet.
 	sessionsDatabase = "Sessions"
 	sessionsReplicas = 2
 	// sessionsDocuments is the number of documents in sessionsDatabase. One expires per second, so
@@ -64,8 +64,9 @@ type clusterView struct {
 	owner    string               // tag of the expiration task's owner; empty if there is none
 }
 
-// viewLocked combines the views of the nodes that are running and not paused: it takes the state
-// with the highest index, and the leader with the highest term. The caller must hold d.mu.
+// viewLocked combines the views of the nodes that are running and not paused: it takes the cluster
+// state with the highest Raft log index, and the leader with the highest Raft term. The caller must
+// hold d.mu.
 func (d *clusterDemo) viewLocked() (view clusterView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
@@ -152,7 +153,8 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 		for db := range view.state.Databases() {
 			topology := &db.Topology
 			recovered = recovered && len(topology.Members) == len(topology.Nodes()) && len(topology.Members) == topology.ReplicationFactor
-			// The preferred node is the first member of the group.
+			// The client prefers the first member of the group, and writes to another node only
+			// after a failover.
 			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == topology.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(topology))
 		}

@@ -21,7 +21,7 @@ func certificateHosts(cfg config.Config) []string {
 		return nil
 	}
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
-	hostname, _ := os.Hostname() // The node is reachable even without a host name.
+	hostname, _ := os.Hostname() // Ignore the error: the node is reachable even without a host name.
 	for _, name := range append(cfg.HostNames(), hostname) {
 		switch addr, err := netip.ParseAddr(name); {
 		case err == nil && addr.IsUnspecified():
@@ -39,7 +39,7 @@ func certificateHosts(cfg config.Config) []string {
 // machineAddresses returns the addresses at which other machines may reach this one, IPv4 first.
 func machineAddresses() []string {
 	var v4, v6 []string
-	addrs, _ := net.InterfaceAddrs() // Without addresses, the node is still reachable by name.
+	addrs, _ := net.InterfaceAddrs() // Ignore the error: without addresses, the node is still reachable by name.
 	for _, a := range addrs {
 		switch network, ok := a.(*net.IPNet); {
 		case !ok || !network.IP.IsGlobalUnicast():

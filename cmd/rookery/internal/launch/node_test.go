@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// The listener for clients must accept both loopback addresses in both cases. The listener for
-// other nodes must do so only if it advertises the name localhost, which can resolve to either
-// address.
+// The listener for clients must accept connections to both 127.0.0.1 and ::1, whether the server
+// URL is the default or names localhost. The listener for other nodes must do so only if it
+// advertises the name localhost, which can resolve to either address.
 func TestListen_LocalhostAndDefaultAddressAcceptIPv6(t *testing.T) {
 	probe, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {

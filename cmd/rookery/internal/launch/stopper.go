@@ -37,8 +37,8 @@ func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
 	return s
 }
 
-// RequestStop makes Wait return on behalf of a client, which asks for that with an admin console
-// script. It does not block.
+// RequestStop makes Wait return, and does not block. The node calls it, as Options.RequestStop,
+// when a client sends the route /admin/console a script that asks the process to exit.
 func (s *Stopper) RequestStop() {
 	select {
 	case s.stopRequests <- struct{}{}:
@@ -79,9 +79,9 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 }
 
 // watchStdin returns a channel that is closed when the word "shutdown" is read from r. The test
-// drivers of the official clients send the word without a newline, so the input is checked after
-// each read. The end of the input is not a request to stop, because standard input is closed when a
-// node runs in the background.
+// drivers of RavenDB's clients send the word without a newline, so the input is checked after each
+// read. The end of the input is not a request to stop, because standard input is closed when a node
+// runs in the background.
 func watchStdin(r io.Reader) <-chan struct{} {
 	shutdown := make(chan struct{})
 	go func() {

@@ -15,7 +15,8 @@ import (
 )
 
 // newDiskWithDatabase returns an in-memory file system that has a database with 100 documents in
-// dir. It creates them by requesting HiLo ranges, which stores one document for each tag.
+// dir. It creates them by requesting a HiLo range for each of 100 collection names (In.Tag),
+// because the database stores one document for each such name.
 func newDiskWithDatabase(t *testing.T, dir string) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -15,7 +15,7 @@ import (
 
 // runningServerHints maps each command that needs the files of a stopped server to the advice that
 // follows its error message. For most commands, the advice says what to do instead while the server
-// is running. For the key commands, it says how to name the server's files.
+// is running. For the subcommands of "rookery key", it says how to name the server's files.
 var runningServerHints = map[string]string{
 	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
 	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
@@ -32,9 +32,9 @@ var runningServerHints = map[string]string{
 // command is given a URL, or finds the files in use, its error explains the mistake and includes
 // the hint.
 //
-// The key commands, which are the ones with DisableFlagParsing, take the directory as a setting.
-// Their first argument may therefore be a flag, and their error for files in use names the
-// directory that the server package reports, without a hint.
+// The subcommands of "rookery key", which AddHints recognizes by DisableFlagParsing, take the
+// directory as a setting. Their first argument may therefore be a flag, and their error for files
+// in use names the directory that the server package reports, without a hint.
 func AddHints(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		AddHints(sub)
@@ -51,8 +51,8 @@ func AddHints(cmd *cobra.Command) {
 		if inUse, ok := errors.AsType[*server.DataDirInUseError](err); ok && cmd.DisableFlagParsing {
 			return fmt.Errorf("data directory %q is in use by another server: stop that server, and run this command again", inUse.Dir)
 		}
-		// Leave other errors unchanged, including those of salvage, which has its own messages and
-		// exit codes.
+		// Leave other errors unchanged. The test of the exit code excludes the failures of salvage,
+		// which has its own messages and exit codes.
 		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure {
 			return err
 		}
@@ -66,7 +66,8 @@ func isInUse(err error) bool {
 }
 
 // withoutInUseErrors returns the errors joined in err, without the errors that report files in use.
-// It returns nil if err is not a joined error.
+// The caller has checked isInUse(err), so if err is not a joined error, nothing remains and the
+// result is nil.
 func withoutInUseErrors(err error) error {
 	// Unwrap only one level, where the joined list has one error per environment.
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {

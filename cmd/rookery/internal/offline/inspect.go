@@ -37,7 +37,8 @@ func newInspectCommand() *cobra.Command {
 	return cli.UsesFiles(cmd)
 }
 
-// inspect calls dump for each environment at or below dir.
+// inspect calls dump for each environment at or below dir. Unlike check, it does not descend into
+// the indexes of a database.
 func inspect(out io.Writer, fsys vfs.FS, dir string, dump func(*storage.Env, io.Writer) error) error {
 	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, envDir string) (int, error) {
 		fmt.Fprintf(out, "environment %s\n", envDir)
@@ -62,7 +63,8 @@ journals. Stop the server first. For a running server, use "rookery database sto
 	return cli.UsesFiles(cmd)
 }
 
-// inspectStorage prints the storage report of each environment at or below dir.
+// inspectStorage prints the storage report of each environment at or below dir. Like inspect, it
+// does not descend into the indexes of a database.
 func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error {
 	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, envDir string) (int, error) {
 		report, err := env.Report(details, nil)

@@ -125,9 +125,13 @@ If a program or the environment provides the master key, rotate it in three step
 	}))
 }
 
-// rotateMasterKey runs "key rotate". Without flags, it replaces the master key in its file in one
-// step. For a master key that comes from elsewhere, --to adds a second master key to all database
-// keys, and --finish removes all master keys but the one in the settings.
+// rotateMasterKey runs "key rotate". The key of each database is stored wrapped (encrypted) by the
+// master key. Without flags, rotateMasterKey replaces the master key in its file and rewraps the
+// database keys, in one step.
+//
+// A master key that comes from elsewhere takes two steps. With --to, each database key is also
+// wrapped by the new master key, so that either master key unwraps it. With --finish, only the
+// wrapping by the master key in the settings remains.
 func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 	out := cmd.ErrOrStderr()
 	switch {
@@ -160,7 +164,8 @@ func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, invocation keyringI
 	return err
 }
 
-// keyringCommandSpec describes a command that works on a keyring.
+// keyringCommandSpec describes a command that works on a keyring: the encryption keys of the
+// databases in a data directory, and the master key that protects them.
 type keyringCommandSpec struct {
 	use, short, long string
 	// flagTakesValue has an entry for each of the command's own flags, which is true if that flag
@@ -170,7 +175,9 @@ type keyringCommandSpec struct {
 	run            func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
 }
 
-// keyringInvocation is the parsed command line of a keyring command.
+// keyringInvocation is the parsed command line of a keyring command: the settings in config, the
+// values of the command's own flags by name (such as "--to") in flags, and the positional arguments
+// in args.
 type keyringInvocation struct {
 	config config.Config
 	flags  map[string]string
@@ -202,8 +209,8 @@ func newKeyringCommand(spec keyringCommandSpec) *cobra.Command {
 }
 
 // parseKeyringInvocation separates the command's own flags and arguments in args from the rest,
-// which it parses as settings. A setting must have the form --Key=Value, because a separate value
-// would look like an argument; only -c and --config-path may be followed by their value.
+// which it parses as settings. A setting must be one word, as in --DataDir=DIR, because a separate
+// value would look like an argument; only -c and --config-path may be followed by their value.
 func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvocation, error) {
 	invocation := keyringInvocation{flags: map[string]string{}}
 	var settings []string

@@ -84,7 +84,8 @@ func readSalvageKey(name string, stdin io.Reader) (encryptionFunc, error) {
 		defer f.Close()
 		in = f
 	}
-	text, err := io.ReadAll(io.LimitReader(in, 1024)) // A key has 44 characters.
+	// The limit is ample, because a key has 44 characters in base64.
+	text, err := io.ReadAll(io.LimitReader(in, 1024))
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}

@@ -18,8 +18,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// A data directory holds unencrypted and encrypted databases. Each one that can be salvaged is
-// salvaged, even if others fail.
+// A data directory holds two unencrypted databases, and two that are encrypted with different keys.
+// Each has one document, which a request for a HiLo range creates. Each database that can be
+// salvaged is salvaged, even if others fail, and the command then exits with 2 (the value of
+// cli.ExitUsage).
 func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	createDatabase := func(name string, key *[salvage.KeyBytes]byte) {

@@ -80,8 +80,8 @@ func newScheduleActionCommand(verb, short string, action func(cmd *cobra.Command
 	})
 }
 
-// newScheduleToggleCommand returns "backup enable" or "backup disable". Its confirmation appends
-// "d" to verb.
+// newScheduleToggleCommand returns "backup enable" or "backup disable". Its success message forms
+// "enabled" or "disabled" by appending "d" to verb.
 func newScheduleToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newScheduleActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}

@@ -24,8 +24,9 @@ func (f *backupFlags) register(cmd *cobra.Command) {
 	cmd.Flags().Float64Var(&f.rateMBPerSec, "max-rate", 0, "upload at most so many `megabytes` per second")
 }
 
-// backupDefinition returns the request body for a backup to the targets at locations. In the API,
-// the type of a logical backup is "Backup".
+// backupDefinition returns the request body for a backup to the targets at locations. The API has
+// two backup types: "Snapshot" is a copy of the database's pages, and "Backup" is a logical backup,
+// which is an export file.
 func (f *backupFlags) backupDefinition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
 	body, err := f.targetFlags.definition(cmd, db.BaseURL, locations)
 	if err != nil {
@@ -82,8 +83,10 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 }
 
 // scheduleDefinition returns the request body that defines a backup schedule. remote is a database,
-// or the server for a server-wide schedule. Only snapshots can be continuous, so --logical implies
-// --no-continuous.
+// or the server for a server-wide schedule.
+//
+// A continuous backup also uploads the journal records that are written between snapshots. They can
+// be applied only to a snapshot, so --logical implies --no-continuous.
 func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote, name string, locations []string) (map[string]any, error) {
 	if f.keepLog > 0 && f.keep == 0 {
 		return nil, cli.Usagef("--keep-log needs --keep")

@@ -86,8 +86,9 @@ func hasServerWideSchedule(cmd *cobra.Command, server cli.Remote, name string) (
 }
 
 // newServerWideActionCommand returns a command that sends a request for an existing server-wide
-// schedule to serverWidePath+route. verb is "enable" or "disable" with the method POST, where it
-// also selects the new state, or "delete". The confirmation appends "d" to verb.
+// schedule to serverWidePath+route. verb is "enable", "disable" or "delete". For the first two,
+// method is POST, and verb also determines the request's parameter "disable". The success message
+// forms the past tense by appending "d" to verb.
 func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {
 	return cli.ServerCommand(verb+" URL NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, server cli.Remote, args []string) error {
 		if exists, err := hasServerWideSchedule(cmd, server, args[0]); err != nil {

@@ -33,7 +33,8 @@ type scheduleStatus struct {
 }
 
 // targetStatus is the state of one target of a backup. UnprotectedSec is the age of the oldest
-// write that is not backed up yet, or nil if the backup is not continuous.
+// write that is not backed up yet. It is nil unless the backup is continuous, that is, uploads
+// journal records between snapshots.
 type targetStatus struct {
 	Location, Folder          string
 	LastFull, RestorableUntil time.Time
@@ -122,8 +123,9 @@ func newBackupStatusCommand() *cobra.Command {
 }
 
 // restorePoints lists the restore points that the server found in a target. For each database,
-// Backups are the single backups, Spans are the ranges in which every transaction can be restored,
-// and Gaps are the holes in the shipped log, inside which nothing can be restored.
+// Backups are the full and incremental backups, each of which restores one moment. Spans are the
+// ranges in which the uploaded journal records allow a restore to any transaction. Gaps are the
+// ranges whose journal records are missing, inside which nothing can be restored.
 type restorePoints struct {
 	Location  string
 	Problems  []string

@@ -29,7 +29,9 @@ const (
 type connectionFlags struct {
 	user, passwordFile, apiKeyFile, certFile, caFile string
 	options                                          []string
-	targets                                          targetFlags
+	// parquetTarget holds --ssh-key and --host-key for --parquet, whose location has the same form
+	// as a backup target.
+	targets targetFlags
 
 	password, apiKey string // read from files or environment variables
 }

@@ -11,6 +11,10 @@ import (
 // subcommand and its arguments. A subcommand of two words, such as "task list", names another
 // command group than "connection-string". Every password contains "hunter", which must never be
 // printed.
+//
+// The output of "show" has *** in place of the password. It can be put back under the same name,
+// which keeps the stored password, but not under a new name. The name "dw" is then also given to a
+// connection string of another type, so that "show" needs --type.
 func TestConnectionString_CommandsManageLifecycleAndHidePasswords(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)

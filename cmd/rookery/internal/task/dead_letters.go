@@ -29,9 +29,11 @@ type deadLetterKind struct {
 	discardShort string
 	retriedLabel string // printed before the number of retried dead letters
 
-	hasRetries    bool  // the task retries before it gives up; adds --retrying
-	hasTransforms bool  // each dead letter belongs to a transform (a script of an ETL task); adds --transform
-	errEmptyName  error // if not nil, replaces the generic error for listing with an empty name
+	hasRetries    bool // the task retries before it gives up; adds --retrying
+	hasTransforms bool // each dead letter belongs to a transform (a script of an ETL task); adds --transform
+	// errEmptyName, if not nil, is the error that "dead-letters" returns for an empty task name, in
+	// place of the generic usage error for an empty argument.
+	errEmptyName error
 }
 
 // deadLetterCommands returns the commands "dead-letters", "retry" and "discard" for one kind of
@@ -114,9 +116,9 @@ func (k deadLetterKind) list(cmd *cobra.Command, db cli.Remote, name string, fla
 	return page.Results, nil
 }
 
-// newDeadLetterChangeCommand returns the command verb, "retry" or "discard", which acts on the dead
-// letters with the given IDs, or on all of them. It prints label and the number of affected dead
-// letters.
+// newDeadLetterChangeCommand returns the command "retry" or "discard", as the argument verb
+// selects. The command acts on the dead letters with the given IDs, or on all of them. It prints
+// label and the number of affected dead letters.
 func newDeadLetterChangeCommand(kind deadLetterKind, verb, short, label string) *cobra.Command {
 	var all bool
 	path := kind.changePath + "/" + verb

@@ -58,8 +58,9 @@ func newETLCommand() *cobra.Command {
 	return cmd
 }
 
-// etlDeadLetter holds the table columns of a dead letter. Step is the step that failed, and Line is
-// the line of the script, if the error has one.
+// etlDeadLetter holds the table columns of a dead letter. Step says where the document failed:
+// "Transform" (in the script) or "Load" (at the destination). Line is the line of the script, if
+// the error has one.
 type etlDeadLetter struct {
 	ID, Transform, Step string
 	Line                *int

@@ -51,7 +51,8 @@ func newQueueSinkCommand() *cobra.Command {
 	return cmd
 }
 
-// queueSinkDeadLetter holds the table columns of a dead letter.
+// queueSinkDeadLetter holds the table columns of a dead letter. Step says where the message failed:
+// "Parse", "Script" or "Write". Line is the line of the script, if the error has one.
 type queueSinkDeadLetter struct {
 	ID, Step        string
 	Line            *int
@@ -82,8 +83,9 @@ func (s *queueSinkStatus) row() any {
 	}{s.Name, s.Target.Driver, s.ConnectionString, s.Details.Status, s.Owner, s.Processed, lag, s.Details.DeadLetters, s.Details.Reason}
 }
 
-// getQueueSinks returns the raw status of all queue sinks, whatever name is. It also returns the ID
-// of the sink with that name, or 0 if there is none.
+// getQueueSinks returns the status of all queue sinks as raw JSON. The argument name does not
+// filter them: it only selects the sink whose task ID is returned as id, which is 0 if no sink has
+// that name.
 func getQueueSinks(ctx context.Context, db cli.Remote, name string) (sinks []json.RawMessage, id uint64, err error) {
 	var resp struct{ Tasks []json.RawMessage }
 	if err := db.Get(ctx, "/tasks/status", nil, &resp); err != nil {

@@ -121,6 +121,8 @@ func newQueueSinkPutCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/queue-sink", flags.register(cmd))
 }
 
+// newQueueSinkTestCommand returns "queue-sink test". Its flag --tombstone uses Kafka's term for a
+// record without a value, and is unrelated to the tombstones of documents.
 func newQueueSinkTestCommand() *cobra.Command {
 	var flags queueSinkFlags
 	var message, messageID, key string
@@ -158,7 +160,12 @@ func newQueueSinkTestCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/queue-sink/test", cmd)
 }
 
-// queueSinkDryRunResult describes what a script would do with a message.
+// queueSinkDryRunResult describes what a script would do with a message. Commands are the writes
+// that the script would make, and Output holds the lines that it logged.
+//
+// The Type of a write is PUT or DELETE. For a write to a document extension, such as a counter,
+// Type is the name of the script function, and Args holds the function's arguments after the
+// document.
 type queueSinkDryRunResult struct {
 	Commands []struct {
 		Type, ID string

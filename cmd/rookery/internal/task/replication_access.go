@@ -124,13 +124,13 @@ func (f *grantFlags) registerCertificateFile(cmd *cobra.Command, db cli.Remote, 
 	return err
 }
 
-// issueCertificate generates a certificate, writes the file for the sink, and registers the
-// certificate. It writes the file first, so that it never registers a certificate whose key is
-// lost.
+// issueCertificate generates a certificate, writes the file with which the sink connects (see
+// sinkConfig), and registers the certificate. It writes the file first, so that it never registers
+// a certificate whose key is lost.
 //
 // In the server's response, PublicKey is the certificate for the hub, and Certificate is a PFX file
 // with the private key, for the sink. If this command was given a certificate authority to trust
-// (--ca or ROOKERY_CA), the file passes it on to the sink.
+// (--ca or ROOKERY_CA), the sink's file includes that authority.
 func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
 	config := sinkConfig{Format: sinkConfigFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }

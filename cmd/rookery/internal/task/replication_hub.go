@@ -45,6 +45,8 @@ func newHubCommand() *cobra.Command {
 	return cmd
 }
 
+// newHubCreateCommand returns "replication hub create". In the API, MentorNode is the preferred
+// node of a task, and is unrelated to the mentor of a replica.
 func newHubCreateCommand() *cobra.Command {
 	var mode, node string
 	var filter, preventDeletes, replace bool

@@ -120,8 +120,12 @@ type linkTask struct {
 	definition        map[string]any
 }
 
-// put stores the connection string and the task. If the server rejects the task, put deletes the
-// connection string again if it was new.
+// put stores the connection string and the task, waits for the task's first connection, and prints
+// the outcome. If the server rejects the task, put deletes the connection string again if it was
+// new.
+//
+// In the API, MentorNode is the preferred node of a task, and is unrelated to the mentor of a
+// replica.
 func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, task linkTask) error {
 	name := cmp.Or(f.name, task.defaultName)
 	id, err := findTaskIDToReplace(cmd, db, task.kind, name, f.replace)

@@ -106,8 +106,8 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	if config.Certificate != "" {
 		sink["AccessName"], sink["CertificateWithPrivateKey"] = config.AccessName, config.Certificate
 	} else if f.certFile+f.apiKeyFile != "" {
-		// Clear the certificate of a replaced task, which would take precedence over these
-		// credentials.
+		// If this task replaces one that has a certificate, clear that certificate. It would take
+		// precedence over the credentials from --to-cert or --to-key-file.
 		sink["CertificateWithPrivateKey"] = nil
 	}
 	return f.put(cmd, db, linkTask{

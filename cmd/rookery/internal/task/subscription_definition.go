@@ -18,6 +18,9 @@ import (
 // has the name of the flag, the JSON property that it sets, a zero value whose type determines the
 // type of the flag, and the help text. Flags that begin with "webhook" set properties of the
 // webhook.
+//
+// In the API, MentorNode is the preferred node of a task, and is unrelated to the mentor of a
+// replica.
 var subscriptionFlags = []struct {
 	name, property string
 	zero           any

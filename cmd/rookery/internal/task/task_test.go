@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// Turning on the refresh of documents creates the task "Refresh", on which the commands act. The
+// last step names a task that the database does not have, and the error must list the existing one.
 func TestTask_ListsPausesAssignsAndRestarts(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)

@@ -26,7 +26,8 @@ func (c *content) unshare() {
 func (c *content) resize(size int64) {
 	old := len(c.bytes)
 	if int(size) <= old {
-		c.bytes = c.bytes[:size] // no copy is needed, because each holder has its own length
+		// No copy is needed, because each content that shares the bytes has its own slice length.
+		c.bytes = c.bytes[:size]
 		return
 	}
 	if c.shared || int(size) > cap(c.bytes) {

@@ -1,13 +1,18 @@
 package memfs
 
 // A crashPlan determines what happens to one file in a power cut. Data survives or is lost in
-// units, which are blocks or sectors, depending on the CrashMode.
+// units, which are blocks or sectors, depending on the CrashMode. In this file, a write is any
+// pendingWrite, including a truncation or an allocation, and a shrink is a write that shortens the
+// file.
 //
 // Changes of length reach the disk in order, so the crash preserves the length that some prefix of
 // the pending writes has produced (the length prefix). The data of later writes may still survive
-// within that length. Shrinking a file discards its blocks together with the length. If a shrink is
-// lost, the data written before it may therefore survive, but nothing written after it does.
-// writesEnd is the index of the first shrink that is lost, or the number of writes if none is.
+// within that length.
+//
+// A shrink is atomic: it changes the length and discards the blocks beyond the new length in one
+// step. If a shrink is lost, those blocks are still there, so the data written before the shrink
+// may survive. Nothing written after a lost shrink survives. writesEnd is the index of the first
+// shrink that is lost, or the number of writes if none is.
 type crashPlan struct {
 	writesEnd int   // no write with this index or a higher one survives
 	size      int64 // length of the file after the crash

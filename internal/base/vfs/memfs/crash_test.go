@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// seedCount is the number of seeds that crashOutcomes tries. It is enough to see every outcome of a
-// fair choice.
+// seedCount is the number of seeds that crashOutcomes tries. It is large enough for the random
+// crash modes to produce every outcome that these tests expect.
 const seedCount = 64
 
 // failer is *testing.T or *rapid.T.

@@ -267,8 +267,8 @@ func (f *FS) Rename(oldName, newName string) error {
 }
 
 // checkRename returns an error if a node cannot be renamed into toDir. The parameter moved is that
-// node, and replaced is the node that has the new name now, or nil. Only a file can replace another
-// node, and only another file.
+// node, and the parameter replaced is the node that has the new name now, or nil. A rename can
+// replace an existing node only if both nodes are files.
 func checkRename(moved, toDir, replaced *node) error {
 	if !toDir.isDir {
 		return errNotDirectory

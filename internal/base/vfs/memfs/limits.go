@@ -1,8 +1,8 @@
 package memfs
 
 const (
-	// opsKeptMax limits the number of operations logged without Record. When it is exceeded, the
-	// older half is dropped.
+	// opsKeptMax limits the list of operations that FS.Ops returns, unless the FS has the option
+	// Record. When the list exceeds it, the older half is dropped.
 	opsKeptMax = 1 << 16
 
 	// sectorBytes is the unit that a disk writes atomically.

@@ -3,9 +3,9 @@ package memfs
 // An Option configures a new FS.
 type Option func(*FS)
 
-// DieAtOp cuts the power at operation i, counting from 0. Reads do not count as operations; see
-// Kind. That operation and all later ones fail with ErrPowerCut. AfterCrash then returns the
-// surviving state, in which operation i may be complete, absent or partly done.
+// DieAtOp cuts the power at operation i, counting from 0. That operation and all later ones fail
+// with ErrPowerCut. AfterCrash then returns the surviving state, in which operation i may be
+// complete, absent or partly done. Reads do not count as operations; see Kind.
 func DieAtOp(i int) Option {
 	return func(f *FS) { f.dieAt = i }
 }

@@ -6,7 +6,7 @@ import "github.com/rookerydb/rookery/internal/base/invariant"
 type recording struct {
 	start *disk // the disk before the first operation
 	disk  *disk // the disk after the operations replayed so far
-	// number of operations that have been applied to disk
+	// number of operations replayed so far
 	replayed int
 }
 

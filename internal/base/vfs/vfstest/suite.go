@@ -48,7 +48,7 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 
 // disk is the file system under test, with helpers that fail the test on an error. The helpers,
 // such as open, take names relative to dir, in which "" is dir itself. The methods of the embedded
-// FS, such as Open, need the result of path.
+// FS, such as Open, take full names, which disk.path returns.
 type disk struct {
 	*testing.T
 	vfs.FS

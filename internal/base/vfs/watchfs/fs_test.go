@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
 )
 
-// check blocks one operation for two seconds, with a limit of one second. The large write is not a
-// stall, because its 12 MiB are allowed about 1.26 seconds more.
+// Each case delays one operation by two seconds, on a file system with a time limit of one second.
+// The large write is not a stall, because its 12 MiB are allowed about 1.26 seconds more.
 func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 	check := func(name string, mode vfs.Mode, op func(vfs.File) error, wantStall bool) {
 		t.Helper()

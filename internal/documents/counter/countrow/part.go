@@ -20,8 +20,10 @@ import (
 // counter after it has received only the first addition. The merged part has First 10, Last 14, Sum
 // 7, Removed 10 and RemovedSum 5, so its value is 2.
 type Part struct {
-	Copy        string // the ID of the replica, as node tag and database ID: A-2ZYfAzcv8Ee+U/12oFmTJQ
-	First, Last int64  // the etags of the first and the last addition in Sum
+	// Copy is the ID of the replica, that is, of one copy of the database. It consists of the node
+	// tag and the database ID, as in A-2ZYfAzcv8Ee+U/12oFmTJQ.
+	Copy        string
+	First, Last int64 // the etags of the first and the last addition in Sum
 	Sum         int64
 	// the value of Last that the newest delete saw, never below First; 0 if no delete has seen any
 	// addition in Sum

@@ -44,9 +44,10 @@ const (
 	// Forced is set on a revision that was requested explicitly, not created by a policy.
 	Forced Flags = 1 << 29
 
-	// Late is set on a row that a replica may lack even though it has all writes in the row's
-	// change vector. Such a row is a revision that was created after the document had changed
-	// again, or a document or tombstone that resulted from merging two versions.
+	// Late is set on a row that another replica may lack even though it has received all writes in
+	// the row's change vector. Replication would otherwise skip the row for that replica. Such a
+	// row is a revision that was saved after its version had been replaced, or a document or
+	// tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
 	// BeginsCommand marks where a command starts. A command is a group of writes, such as one
@@ -58,8 +59,10 @@ const (
 	// an Origin.
 	HasOrigin Flags = 1 << 26
 
-	// Cleanup is never stored. It marks a change, on its way to another cluster, that completes a
-	// tentative delete (see Origin.Tentative).
+	// Cleanup is never stored. It marks a change, on its way to another cluster, that removes
+	// counters, time series or revisions which a tentative delete had left stored (see
+	// Origin.Tentative). The delete may have lost to a concurrent version in that cluster, so the
+	// receiver decides whether to apply the change.
 	Cleanup Flags = 1 << 25
 
 	internalFlags = HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup

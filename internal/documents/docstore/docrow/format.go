@@ -20,10 +20,14 @@ package docrow
 // Revision rows have the same fields as document rows. Their first field ends in a zero byte,
 // because the etag follows it in the primary key.
 //
-// In the row that records a removed revision, that zero byte is followed by 16 bytes of the SHA-256
-// hash of the revision's change vector. The body of such a row holds that vector, a zero byte, an
-// 8-byte time and a second change vector. Revisions from before that time are removed too, if the
-// second vector contains their version.
+// A row of RemovedKind records that a revision was explicitly removed, so that the other replicas
+// remove it too (see removal_record.go in package docstore). In its first field, the zero byte is
+// followed by 16 bytes of the SHA-256 hash of the revision's change vector. Its body holds that
+// vector, a zero byte, an 8-byte time and a second change vector. The time belongs to the
+// document's oldest revision on the removing replica, and the second vector merges all versions of
+// the document that this replica had. Other replicas also remove the revisions from before that
+// time whose version the second vector contains, because the removing replica had already dropped
+// them.
 //
 // See also docs/format/document.md.
 const (

@@ -8,8 +8,10 @@ import "encoding/binary"
 type Origin struct {
 	// Vector is the change vector of the user's write.
 	Vector string
-	// Ticks takes the place of the version's time when concurrent versions are ranked. It is the
-	// time of the user's write, plus a few ticks if the server changed or deleted the body.
+	// Ticks takes the place of the version's time when concurrent versions are compared, of which
+	// the later one wins. It is the time of the user's write, in units of 100 ns (see TimeToTicks).
+	// If the server changed or deleted the body, a few ticks are added, so that the result wins
+	// over the version that it replaced.
 	Ticks int64
 	// Tentative marks a delete by the server. The document's attachments, counters and time series
 	// are hidden but still stored, because a concurrent version may yet win.

@@ -15,7 +15,9 @@ type Kinds uint64
 const (
 	Word   Kinds = 1 << iota // none of the others
 	Quoted                   // set by callers: the cell has quotes that it does not need
-	Code                     // set by callers: digits in a column whose name suggests codes, not quantities
+	// set by callers: digits in a column whose name suggests codes, such as postal codes, not
+	// quantities
+	Code
 
 	LeadingZero // 01234
 	LongDigits  // 16 digits or more, which clients that use floating point would round
@@ -29,13 +31,13 @@ const (
 	PointGroups   // 1.234.567
 	CommaGroups   // 1,234.5 and 1,234,567
 	SpaceGroups   // 1 234 and 1'234
-	Amount        // $5, (5.00), 5-, .5
+	Amount        // $5, (5.00), 5-, .5: other notations of numbers, which AppendAmount accepts
 	NotANumber    // NaN, Infinity, -Infinity
 
 	Boolean      // true, false
-	SheetBoolean // TRUE, False, WAHR
-	LetterT      // t
-	LetterF      // f
+	SheetBoolean // TRUE, False, WAHR: as spreadsheets write booleans in various languages
+	LetterT      // t, as PostgreSQL writes true
+	LetterF      // f, as PostgreSQL writes false
 
 	ISODate      // 2024-01-31, 2024-01-31T10:00:00Z
 	SQLTime      // 2024-01-31 10:00:00
@@ -44,7 +46,7 @@ const (
 	DayFirst     // 31/01/2024
 	MonthFirst   // 01/31/2024
 	EitherFirst  // 01/02/2024
-	SpelledDate  // 2024/01/31, 31 Jan 2024
+	SpelledDate  // 2024/01/31, 31 Jan 2024: not ISO 8601, but the notation shows which part is the month
 
 	Structure   // a JSON array or object
 	EmptyBraces // {}, which is a JSON object or a PostgreSQL array
@@ -56,7 +58,7 @@ const (
 	NullArray    // {NULL}
 	MultiElement // the array has a comma, so it is not a {placeholder}
 
-	Bytea // \xdeadbeef
+	Bytea // \xdeadbeef, as PostgreSQL writes binary data
 	Null  // null
 	Blank // spaces only
 )
@@ -196,7 +198,7 @@ func Trim(cell []byte) []byte {
 	return cell
 }
 
-// ParseBoolean parses the words and digits that tables use for true and false, ignoring case.
+// ParseBoolean parses the words and digits that CSV files use for true and false, ignoring case.
 func ParseBoolean(cell []byte) (value, ok bool) {
 	switch string(bytes.ToLower(cell)) {
 	case "true", "t", "yes", "y", "on", "1", "wahr", "vrai", "verdadero":
@@ -207,8 +209,8 @@ func ParseBoolean(cell []byte) (value, ok bool) {
 	return false, false
 }
 
-// Formula extracts the text from a formula such as ="01234", which keeps a spreadsheet from
-// converting that text.
+// UnwrapFormula extracts the text from a formula such as ="01234", which keeps a spreadsheet from
+// converting that text. For any other cell, it returns the cell unchanged and false.
 func Formula(cell []byte) (text []byte, ok bool) {
 	if len(cell) < len(`=""`) || cell[0] != '=' || cell[1] != '"' || cell[len(cell)-1] != '"' {
 		return cell, false

@@ -123,8 +123,8 @@ func classifyDigits(cell []byte) Kinds {
 		return 0
 	}
 	if rest = rest[1:]; len(rest) > 0 && (rest[0] == '+' || rest[0] == '-') {
-		// Programs write an exponent with its sign, and codes such as 1E5 have none. So this is a
-		// number.
+		// Programs write an exponent with its sign, and codes such as 1E5 have none. So the cell is
+		// certainly a number, and gets the kind Fraction instead of the doubtful Exponent.
 		kind, rest = Fraction, rest[1:]
 	}
 	if len(rest) == 0 || countDigits(rest) < len(rest) {

@@ -48,17 +48,19 @@ type Converter struct {
 	// NoIDs leaves the IDs to the caller. The keys then remain in the documents.
 	NoIDs bool
 
-	parser    jsondoc.Parser
+	parser jsondoc.Parser
+	// text is the JSON text that the dialect appends for the current value, and doc is its parsed
+	// form.
 	text, doc []byte
 	scratch   []byte
 }
 
 const metadataName = "@metadata"
 
-// Convert converts the object v. If the file's list of documents is an object, name is v's key in
-// that object, and becomes the ID unless the dialect or Keys supply another. Otherwise name is
-// empty. Convert returns an error of kind fault.Invalid, a *FileError, or a *jsondoc.SyntaxError
-// for a result that is too large.
+// Convert converts the object v. If the file holds its documents as the properties of one object,
+// name is the name of v's property, and becomes the ID unless the dialect or Keys supply another.
+// Otherwise name is empty. Convert returns an error of kind fault.Invalid, a *FileError, or a
+// *jsondoc.SyntaxError for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
 	const reusedBufferBytesMax = 4 << 20 // larger buffers are released
 	if cap(c.text) > reusedBufferBytesMax {
@@ -138,14 +140,15 @@ func (c *Converter) appendEach(v jsondoc.Value, convert func(*Converter, jsondoc
 	return nil
 }
 
-// Plain is the dialect that converts nothing. A value gets an ID only from its name or from Keys.
+// Plain is the dialect that converts nothing. A value gets an ID only from Converter.Keys, or from
+// the name that is passed to Convert.
 func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 	c.text = v.AppendJSON(c.text)
 	return nil
 }
 
-// Postgres is the dialect for PostgreSQL rows, from row_to_json or from CSV. The column id is the
-// key.
+// Postgres is the dialect for PostgreSQL rows, from row_to_json or from CSV. The column named "id"
+// is the key.
 func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = v.AppendJSON(c.text)
 	if existingID, _ := v.Path(metadataName + ".@id"); !c.usesDialectKey() || existingID.Str() != "" {

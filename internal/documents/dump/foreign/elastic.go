@@ -3,7 +3,8 @@ package foreign
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // Elastic is the dialect for Elasticsearch and OpenSearch. For a search hit, the document is its
-// _source. Other values are imported unchanged.
+// _source. A value with _index and _id but without _source is rejected. Other values are imported
+// unchanged.
 func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	if !isHit(v) {
 		if hasKind(v, "_index", jsondoc.String) && hasKind(v, "_id", jsondoc.String) {
@@ -16,7 +17,8 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	c.Log.Count(Finding{What: "documents taken from _source"})
 	if id := stringField(v, "_id"); id != "" && c.usesDialectKey() {
 		d.ID = escapeID(id, false)
-		// include the index, because a file can contain the same _id from several indexes
+		// Prefix the ID with the name of the Elasticsearch index, because a file can contain the
+		// same _id from several of them.
 		if index := stringField(v, "_index"); index != "" {
 			d.ID, d.Unique = escapeID(index, true)+"/"+d.ID, true
 		}

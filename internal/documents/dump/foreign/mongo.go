@@ -74,8 +74,10 @@ func mayBeExtended(v jsondoc.Value) bool {
 	return v.Len() > 0 && bytes.Contains(v.Raw(), []byte(`{"$`))
 }
 
-// appendDBRef appends a DBRef as the ID that its target gets when it is imported into the named
-// collection.
+// appendDBRef converts a DBRef, MongoDB's reference to another document:
+// {"$ref":collection,"$id":key}. It appends the ID that the target gets when it is imported into
+// the named collection. Unless the key is an ObjectId or UUID, that ID starts with the collection's
+// name in lower case and a slash.
 func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 	start := len(c.text)
 	if err := c.appendExtended(key); err != nil {

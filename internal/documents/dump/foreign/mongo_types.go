@@ -71,6 +71,9 @@ func (c *Converter) appendString(text, what string) bool {
 	return true
 }
 
+// appendTypedNumber appends the value v of a wrapper such as $numberLong, and reports whether it is
+// a valid number. NaN and the infinities become strings, without a plus sign, and NaN also without
+// a minus sign.
 func (c *Converter) appendTypedNumber(v jsondoc.Value) bool {
 	text, _ := keyText(v)
 	switch text {
@@ -101,6 +104,8 @@ func (c *Converter) appendDate(v jsondoc.Value) bool {
 	return err == nil && c.appendTime(time.UnixMilli(ms))
 }
 
+// appendTime appends a time as a string in ISO 8601, or as milliseconds since 1970 if its year is
+// outside 0 to 9999. Like appendString, it always returns true.
 func (c *Converter) appendTime(at time.Time) bool {
 	if year := at.UTC().Year(); year < 0 || year > 9999 {
 		c.text = strconv.AppendInt(c.text, at.UnixMilli(), 10)

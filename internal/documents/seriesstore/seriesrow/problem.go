@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// nameBytesMax limits the lowercase name of a series, including a policy suffix. Lowercasing can
-// make a name 50% longer.
+// nameBytesMax limits the lowercase name of a series. The name of a rollup series also includes the
+// name of a policy; see timeseries.RollupName. Lowercasing can make a name 50% longer.
 const nameBytesMax = 3 * (timeseries.NameBytesMax + timeseries.PolicyNameBytesMax) / 2
 
 // SegmentProblem validates a segment row. It returns the reason why no store could have written the
@@ -52,6 +52,8 @@ func DeletedProblem(r *row.Row) string {
 	return ""
 }
 
+// commonProblem validates what both kinds of rows have: the row kind, the number of fields, the
+// series key, the etag and the change vector. It returns the problem, or "".
 func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	if r.Kind() != kind || r.Fields() != Fields {
 		return fmt.Sprintf("a row of kind %d with %d fields is another one", r.Kind(), r.Fields())

@@ -48,9 +48,9 @@ type Item struct {
 	// Value is the body of the document, with the metadata that the client supplied.
 	//
 	// A counter is an object with Value, Name and DocumentId. A time series segment is an object
-	// with DocumentId, Name, Start, End, Count, Entries, Min, Max and Sum. Each of its Entries has
-	// Timestamp, Value, Values and Tag. Min, Max and Sum are arrays with one number for each value
-	// of an entry. Times are UTC strings with seven fractional digits.
+	// with DocumentId, Name, Start, End, Count, Entries, Min, Max and Sum. Entries lists its time
+	// series entries, each with Timestamp, Value, Values and Tag. Min, Max and Sum are arrays with
+	// one number for each position in Values. Times are UTC strings with seven fractional digits.
 	Value jsondoc.Value
 }
 

@@ -8,7 +8,7 @@ const (
 	Default Indexing = iota // one lowercase term
 	Exact                   // one term, unchanged
 	Search                  // the terms that an analyzer produces
-	No                      // no terms: the field can only be read
+	No                      // no terms: the field cannot be searched, but can be read if it is stored
 )
 
 // Options specifies how a field is indexed. The zero value means Default indexing without storage.

@@ -13,8 +13,9 @@ import (
 // individual words. Null is a term of its own.
 type analyzedField struct {
 	terms []byte
-	// positions has one uvarint per term: the position increment times two, plus one for the first
-	// term of a value.
+	// positions has one uvarint per term: twice the distance, in words, from the previous term of
+	// the same value or from the start of the value, plus one if the term is the first of its
+	// value.
 	positions []byte
 }
 
@@ -68,7 +69,7 @@ func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 type termPosition struct {
 	value     int // which value of the field, counting from 1
 	position  int // position in that value
-	queryTerm int // index of the query term
+	queryTerm int // index of the term in the query's list of terms
 }
 
 // appendPositions appends, in document order, the occurrences in data of the terms for which

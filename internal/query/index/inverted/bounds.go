@@ -1,9 +1,9 @@
 package inverted
 
 // impliedBounds returns a range that contains the value of f in every row that matches q, or nil if
-// no such range is known. A scan in the order of f can start and end at these bounds. This does not
-// hold for a row with several values in f, since each operand of an And may be matched by another
-// value.
+// no such range is known. A scan in the order of f can start and end at these bounds. A matching
+// row with several values in f is the exception: its values may be outside the range, since each
+// operand of an And may be matched by another value.
 func impliedBounds(q Query, f *Field) *termRange {
 	r := &termRange{field: f}
 	if f.isFullText() || !r.narrow(q) {

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A query with a range on the sort field returns the model's order, although the ordered scan then
-// starts in the middle of the field's terms.
+// A query with a range on the sort field returns its rows in the same order as the naive index in
+// model_test.go, although the ordered scan then starts in the middle of the field's terms.
 func TestSearch_OrderByRangeField(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		idx, m := newIndex(t), model{}

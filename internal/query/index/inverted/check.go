@@ -66,8 +66,8 @@ func (c *checker) checkFields() {
 }
 
 // checkRows verifies that each row is listed under its document and in the posting list of each of
-// its terms. The ids tree lists four bytes per row; if a document has more than one row, each must
-// also have the meta term for that.
+// its terms. The ids tree lists four bytes per row. If a document has more than one row, each of
+// them must also be in the posting list of markMultiValued for metaField.
 func (c *checker) checkRows() {
 	cursor := c.rows.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {

@@ -10,9 +10,9 @@ import (
 
 // decade is a range [from, to) of absolute values that have the same number of digits before the
 // decimal point. The index stores numbers by value, but a scan in text order needs them by text, in
-// which 10 precedes 9. Within a decade the two orders agree, so the scan can merge one run per
-// decade. The exception is a decade that is written in scientific notation, whose texts must be
-// buffered and sorted.
+// which 10 precedes 9. Within a decade the two orders agree, so the scan can read each decade as a
+// sortedRun, and merge these runs. The exception is a decade that is written in scientific
+// notation, whose texts must be buffered and sorted.
 type decade struct {
 	from, to   float64
 	digits     int
@@ -152,13 +152,15 @@ func (d *decade) maxByteAt(i int) byte {
 	return '9'
 }
 
-// padDigits returns the smallest number of the decade whose text starts with digits, by filling the
-// integer part with zeros. If above is set and digits has no fraction, it returns the first number
-// after all numbers that start with digits.
+// padDigits returns the smallest number of the decade whose text starts with prefix, by filling the
+// integer part with zeros. If the parameter above is set and prefix has no fraction, it returns the
+// first number after all numbers that start with prefix.
 func (d *decade) padDigits(digits []byte, above bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(digits) > d.digits && d.digits > exactDigits {
-		digits = digits[:d.digits] // drop the fraction, which could round an integer up
+		// drop the fraction: with it, the text is parsed as a float64, which could round the
+		// integer part up
+		digits = digits[:d.digits]
 	}
 	if len(digits) > d.digits {
 		n, _ := parseNumber(digits)

@@ -82,7 +82,7 @@ func (d *dictionary) grow() {
 }
 
 // sortedNumbers returns the dictionary numbers of all terms, in term order. It reuses the memory of
-// numbers.
+// buf for the result.
 func (d *dictionary) sortedNumbers(numbers []uint32, arena []byte) []uint32 {
 	numbers = numbers[:0]
 	for n := range d.terms {

@@ -31,7 +31,7 @@ func (c *fieldChanges) hasChanges() bool {
 	return len(c.termChanges)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
 }
 
-// recordLength records that a row gains or loses a field with the given number of words.
+// addLengthChange notes that a row gains or loses a field with the given number of words.
 func (c *fieldChanges) recordLength(change postingChange, words int) {
 	if change.isAdd() {
 		c.lengths = append(c.lengths, countEntry{change.row(), words})
@@ -66,7 +66,7 @@ func (f *flushState) diffRows() {
 	}
 }
 
-// diffDocument records the changes between the old and the new rows of a document, which it pairs
+// diffDocument collects the changes between the old and the new rows of a document, which it pairs
 // by position. It sets f.unchanged for each new record that equals the stored one. If the number of
 // rows changes, it also updates the meta term that lists the rows of documents with several rows.
 func (f *flushState) diffDocument(doc *replacement) {
@@ -118,8 +118,8 @@ func (f *flushState) storedRecord(row uint32) []byte {
 	return record
 }
 
-// diffRecords records the changes to one row. old is nil for a new row, and updated is nil for a
-// deleted row. off is the offset of updated in the arena.
+// diffRecords collects the changes between the old and the updated record of one row. old is nil
+// for a new row, and updated is nil for a deleted row. off is the offset of updated in the arena.
 func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	if f.err != nil {
 		return
@@ -140,7 +140,7 @@ func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	f.diffFields(row, &before, &after, off+uint32(len(updated)-len(after.fields)))
 }
 
-// recordBoosts records that a row gains or loses the boosts in r. Most rows have none.
+// addBoostChanges notes that a row gains or loses the boosts in r. Most rows have none.
 func (f *flushState) recordBoosts(change postingChange, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
@@ -155,7 +155,7 @@ func (f *flushState) recordBoosts(change postingChange, r *record) {
 	}
 }
 
-// diffFields records the changes to each field of a row. off is the offset of newRecord.fields in
+// diffFields collects the changes to each field of a row. off is the offset of newRecord.fields in
 // the arena.
 func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off uint32) {
 	for rest := newRecord.fields; len(rest) > 0; {
@@ -187,13 +187,13 @@ func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off ui
 	}
 }
 
-// addTerms records that a row gains the terms of data, which are in the arena at off.
+// addTerms notes that a row gains the terms of data, which are in the arena at off.
 func (f *flushState) addTerms(row uint32, data *fieldData, off uint32) {
 	f.recordTerms(addPosting(row), data, off)
 }
 
-// removeTerms records that a row loses the terms of data. The terms point into a page, so
-// removeTerms copies them to the arena.
+// removeTerms notes that a row loses the terms of data. The terms point into a page, so removeTerms
+// copies them to the arena.
 func (f *flushState) removeTerms(row uint32, data *fieldData) {
 	if len(data.terms) == 0 {
 		return
@@ -207,8 +207,8 @@ func (f *flushState) removeTerms(row uint32, data *fieldData) {
 	f.recordTerms(removePosting(row), data, uint32(off))
 }
 
-// recordTerms applies change, which adds or removes a row, to each term of data and to the field's
-// meta terms. off is the offset of the terms in the arena.
+// addTermChanges notes the given change, which adds or removes a row, for each term of data and for
+// the field's meta terms. off is the offset of the terms in the arena.
 func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint32) {
 	changed := &f.changed[data.field]
 	count := 0

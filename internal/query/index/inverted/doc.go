@@ -9,11 +9,21 @@
 //
 // Each index entry is stored as a row with a 32-bit number, which corresponds to a Lucene document
 // and its doc ID. One database document can have several rows. Each value of a field is encoded as
-// a term (term.go), and each term has a posting list of the rows that contain it (block.go). Meta
-// terms have posting lists for facts about a whole field, such as which rows have it (format.go).
-// Each row also has a record (record.go) with all of its terms. This forward index lets an update
-// remove exactly the old postings, and provides the values for sorting. docs/querying.md defines
-// how values compare and sort.
+// a term (term.go), and each term has a posting list of the rows that contain it, which is stored
+// in blocks (block.go). Meta terms have posting lists for facts about a whole field, such as which
+// rows have it (format.go). Each row also has a record (record.go) with all of its terms. This
+// forward index lets an update remove exactly the old postings, and provides the values for
+// sorting. docs/querying.md defines how values compare and sort.
+//
+// The first byte of a term is its marker, which gives the kind of its value (format.go). The text
+// of a term is its string, or its number written in decimal. A long term has more than termBytesMax
+// bytes; the keys of the terms tree hold only its beginning and a hash. In a full-text field, an
+// analyzer splits each value into words, and each word is a term.
+//
+// A match is a row that satisfies a query, and a hit is a match as it is returned to the caller.
+// The score of a match is the sum over the clauses of the query: its search words and its other
+// conditions (score.go). A boost is a factor on scores, which a row, one field of a row, or a part
+// of the query can have.
 //
 // The package knows nothing about stored documents, index definitions or RQL. It takes no locks and
 // starts no goroutines.

@@ -54,8 +54,9 @@ func DecodeBlock(stored []byte) (rows []uint32, problem string) {
 	return slices.Collect(s.all()), checkBlock(stored)
 }
 
-// ChangeCounts returns a block of counts after setting some of them. A count of 0 removes the
-// entry.
+// ChangeCounts applies set, which maps rows to their new counts, to the stored block of counts old,
+// and returns the new block. A count of 0 removes the row's entry. A block of counts holds one
+// number per row for scoring, such as the length of a field in words; see counts.go.
 func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	var changes []countEntry
 	for row, n := range set {

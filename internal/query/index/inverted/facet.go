@@ -8,8 +8,9 @@ import (
 
 // Bucket summarizes the matching rows that have one value in common.
 type Bucket struct {
-	Text       string // the value as the index compares it
-	Null       bool   // the value is null or missing; Text is unused
+	Text string // the value as the index compares it
+	Null bool   // the value is null or missing; Text is unused
+	// Rows is the number of rows in the bucket.
 	Rows       int
 	Aggregates []Aggregate // one for each requested field, in order
 }

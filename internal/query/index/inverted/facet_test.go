@@ -57,7 +57,8 @@ func (m model) buckets(q inverted.Query, field string, aggregatedFields []string
 	return list
 }
 
-// bucketKey returns a map key for a bucket. The key of the null bucket sorts before all others.
+// bucketKey returns a map key for a bucket: "0" for the null bucket, so that it sorts before all
+// others, and otherwise "1" followed by the text.
 func bucketKey(text string, hasText bool) string {
 	if !hasText {
 		return "0"
@@ -129,8 +130,9 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 	})
 }
 
-// hasHugeValues reports whether a sum includes numbers so large that they absorb the smaller ones.
-// The model's naive sum cannot be compared with the compensated one then.
+// hasHugeValues reports whether a sum includes numbers so large that floating-point addition loses
+// the smaller ones. The index compensates for such rounding errors and the model does not, so their
+// sums may then differ.
 func hasHugeValues(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
 		return slices.ContainsFunc(b.Aggregates, func(s inverted.Aggregate) bool { return math.Max(-s.Min, s.Max) > 1e15 })

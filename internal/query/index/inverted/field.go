@@ -16,6 +16,7 @@ type Field struct {
 	Options entry.Options
 	Arrays  bool // some row has had an array in this field; never reset
 
+	// number identifies the field in records and in the keys of the terms tree.
 	number   uint16
 	analyzer *text.Analyzer // only for full-text fields
 	exact    bool           // comparisons are case-sensitive

@@ -33,10 +33,11 @@ type flushState struct {
 	changed []fieldChanges
 
 	scratch, value, key []byte
-	changes             []postingChange
-	counts              []countEntry
-	groupedChanges      []postingChange // the changes to all terms of one field, grouped by term
-	sortedTerms         []uint32        // dictionary numbers, in term order
+	// netPostings and netCounts are the results of computeNetChanges for one term.
+	changes        []postingChange
+	counts         []countEntry
+	groupedChanges []postingChange // the changes to all terms of one field, grouped by term
+	sortedTerms    []uint32        // dictionary numbers, in term order
 }
 
 // replacement is a document whose old rows are replaced by the buffered ones.

@@ -73,8 +73,8 @@ func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCoun
 // row changes, there is one removal for each old occurrence of the term and one addition for each
 // new occurrence, so their numbers are the old and the new frequency.
 //
-// It sets f.changes to the postings to add or remove, and f.counts to the frequencies that change
-// and are or were greater than one.
+// It sets f.netPostings to the postings to add or remove, and f.netCounts to the frequencies that
+// change and are or were greater than one.
 func (f *flushState) computeNetChanges(changes []postingChange) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
 	for i := 0; i < len(changes); {

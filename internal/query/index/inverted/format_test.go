@@ -48,7 +48,8 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 	})
 }
 
-// Terms sort like their values, and no term is a prefix of another.
+// The terms of two numbers, or of two values that are compared as text, sort like those values. No
+// term of any kind is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
 	value := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
 		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(sampleValues()))
@@ -99,6 +100,9 @@ func TestBlock_MatchesASet(t *testing.T) {
 	})
 }
 
+// After any changes, a block of counts (counts.go) decodes to the same counts as a model map. A
+// block covers the rows 0 to 511, the largest count that it can store is 32767, and a count of 0
+// removes the row.
 func TestCounts_MatchAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var block []byte

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// searchWords returns the rows that contain any of the words, or all of them if q.AllWords is set.
+// searchWords returns the rows that contain any of the words in q.Text, or all of them if
+// q.AllWords is set.
 func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 	if !f.isFullText() {
 		return rowSet{}, newNotFullTextError(f)
@@ -127,7 +128,8 @@ func hasPhrase(positions []termPosition, phrase []text.Term) bool {
 		}
 		has = func(want termPosition) bool { return set[want] }
 	}
-	// A term that occurs twice in the phrase is identified by its first index.
+	// If a term occurs twice in the phrase, termPosition.queryTerm is the index of its first
+	// occurrence there.
 	firstIndex := func(i int) int {
 		return slices.IndexFunc(phrase, func(t text.Term) bool { return bytes.Equal(t.Text, phrase[i].Text) })
 	}

@@ -23,8 +23,11 @@ func testFieldOptions() map[string]entry.Options {
 // testIndex is an inverted index in its own storage environment.
 type testIndex struct {
 	*storagetest.Env
-	writer         *inverted.Writer
-	extensionItems bool // whether put stores each row as a separate extension item of its document
+	writer *inverted.Writer
+	// extensionItems makes put store each row as a separate extension item of its document. An
+	// extension item, such as one counter, is put and deleted on its own, under the document ID
+	// followed by a zero byte and a suffix; see extension_items.go.
+	extensionItems bool
 }
 
 func newIndex(t rapid.TB) *testIndex {

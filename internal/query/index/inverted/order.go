@@ -16,8 +16,8 @@ import (
 // ordering is a list of Orders, prepared for one search.
 type ordering []orderKey
 
-// orderKey is one Order with what a search needs to apply it. It is not itself a sort key;
-// appendKey computes that for a row.
+// preparedOrder is one Order with what a search needs to apply it. Its method appendKey computes
+// the sort key of a row.
 type orderKey struct {
 	Order
 	field  *Field     // nil if no row has the field

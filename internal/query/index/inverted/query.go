@@ -18,10 +18,10 @@ type All struct{}
 // None matches no row.
 type None struct{}
 
-// And matches the rows that match all of Terms. Without terms it is equivalent to All.
+// And matches the rows that match all of Terms. If Terms is empty, it is equivalent to All.
 type And struct{ Terms []Query }
 
-// Or matches the rows that match any of Terms. Without terms it is equivalent to None.
+// Or matches the rows that match any of Terms. If Terms is empty, it is equivalent to None.
 type Or struct{ Terms []Query }
 
 // Not matches the rows that do not match Term.

@@ -2,7 +2,8 @@ package inverted
 
 import "bytes"
 
-// termRange is a Range query, prepared for its field: the terms between two bounds.
+// termRange is a Range query, prepared for its field: the terms between two bounds. lowOpen and
+// highOpen exclude the bound itself from the range.
 type termRange struct {
 	field             *Field
 	low, high         []byte // nil if unbounded

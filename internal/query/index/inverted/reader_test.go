@@ -14,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// terms lists the terms of a field by scanning all rows.
+// terms computes what Reader.Terms should yield, by scanning all rows. If the parameter after is
+// not empty, it omits the null term and the terms that do not sort after that text. If it is
+// inverted.NullText, it omits only the null term.
 func (m model) terms(field, after string) []inverted.Term {
 	rows := map[string]int{}
 	nulls := 0
@@ -73,7 +75,9 @@ func wantTermsMatchModel(t *rapid.T, idx *testIndex, m model) {
 	})
 }
 
-// newSampleIndex returns an index with a few texts.
+// newSampleIndex returns an index of four documents with the IDs "a" to "d". Each has a short
+// sentence in the full-text field "text", and the words of that sentence as an array in the
+// ordinary field "a".
 func newSampleIndex(t *testing.T) *testIndex {
 	t.Helper()
 	idx := newIndex(t)

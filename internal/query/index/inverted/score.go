@@ -34,7 +34,9 @@ type scorer struct {
 	last         scoredRow // the last row that scorer.ranked has yielded, with its score
 }
 
-// clauseScorer scores one word of a search, or one clause that is not a full-text search.
+// clauseScorer scores one word of a search, or one clause that is not a full-text search. Its
+// weight is the clause's inverse document frequency times the factors of the Boost queries around
+// it.
 type clauseScorer struct {
 	rows     windowedSet
 	current  window // the clause's rows that are in the scorer's current window

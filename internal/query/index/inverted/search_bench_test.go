@@ -18,7 +18,7 @@ func parseValue(b *testing.B, text string) jsondoc.Value {
 }
 
 // BenchmarkSearch measures a search for the first 25 hits among 100,000 orders, including the
-// transaction.
+// transaction. The index has 4 fields, and is built in batches of 16384 orders.
 func BenchmarkSearch(b *testing.B) {
 	env, w := openBenchIndex(b)
 	buildIndex(b, env, w, newOrders(b, 100_000), 16384, 4)

@@ -55,7 +55,8 @@ func drawValue(t *rapid.T) any {
 var fieldNames = []string{"a", "b", "exact"}
 
 // drawQuery draws a query in which And, Or, Not, Intersect and Boost are nested at most depth
-// levels deep.
+// levels deep. The drawn number kind selects the type of the query: 0 to 10 are the types without
+// subqueries.
 func drawQuery(t *rapid.T, depth int) inverted.Query {
 	field := rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field")
 	value := toDoc(t, rapid.SampledFrom(sampleValues()).Draw(t, "value")).Root()
@@ -94,9 +95,9 @@ func drawQuery(t *rapid.T, depth int) inverted.Query {
 	return inverted.Not{Term: drawQuery(t, depth-1)}
 }
 
-// drawRange draws a Range with a lower bound, an upper bound or both. The lower bound is low, and
-// the upper bound is a number exactly if low is one. If low is null or an object, the Range has no
-// bounds.
+// drawRange draws a Range with a lower bound, an upper bound or both. The lower bound is low. The
+// upper bound is drawn so that either both bounds are numbers or neither is. If low is null or an
+// object, the Range has no bounds.
 func drawRange(t *rapid.T, field string, low jsondoc.Value) inverted.Query {
 	q := inverted.Range{Field: field, LowOpen: rapid.Bool().Draw(t, "low open"), HighOpen: rapid.Bool().Draw(t, "high open")}
 	if k := low.Kind(); k == jsondoc.Null || k == jsondoc.Object {
@@ -247,6 +248,9 @@ func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Quer
 	})
 }
 
+// searchIDs runs a search and returns the document IDs of all hits. total is the number of matching
+// rows, and duplicates is the number of rows that were skipped because an earlier hit had the same
+// document.
 func searchIDs(t *rapid.T, r *inverted.Reader, request inverted.Request) (ids []string, total, duplicates int) {
 	t.Helper()
 	result, err := r.Search(t.Context(), request)

@@ -10,8 +10,8 @@ import (
 )
 
 // The most common query asks for one page of the rows with one value in one field, in no particular
-// order. The total follows from the sizes of the term's blocks, and only the blocks of the page
-// have to be decoded, so this fast path builds no set of all matches.
+// order. The number of matches can be counted in the term's blocks without listing their rows, and
+// only the blocks of the page have to be decoded, so this fast path builds no set of all matches.
 
 // searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, if
 // its value matches two terms (a string and a number), or if the rows must be ranked by their

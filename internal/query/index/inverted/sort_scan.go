@@ -12,10 +12,11 @@ import (
 // index scan in PostgreSQL: the first page is complete after a few terms. If few rows match, most
 // terms have no matching row, and reading the record of each match is cheaper.
 
-// prefersTermScan reports whether a term scan is the cheaper way to process count matches. To fill
-// a page of 25 hits, the scan reads about 25 × RowCount / count terms. Six terms cost as much as
-// one record, so that equals about 4 × RowCount / count records, against count records without the
-// scan. Up to rowsMin matches are always sorted without a scan.
+// prefersTermScan reports whether a term scan is the cheaper way to process the given number of
+// matches. To fill a page of 25 hits, the scan reads about 25 × RowCount / matchCount terms. Six
+// terms cost as much as one record, so that equals about 4 × RowCount / matchCount records. Without
+// the scan, one record is read for each match. Up to rowsMin matches are always sorted without a
+// scan.
 func (s *searcher) prefersTermScan(count int) bool {
 	const rowsMin = 256
 	if invariant.Enabled { // tests have few rows
@@ -24,14 +25,14 @@ func (s *searcher) prefersTermScan(count int) bool {
 	return count > rowsMin && count > 4*s.RowCount()/count
 }
 
-// canScan reports whether sortByScan supports this sort key, which requires that the document IDs
-// or the terms of the field can be read in the key's order.
+// canScan reports whether sortByScan supports o as the first Order, which requires that the
+// document IDs or the terms of the field can be read in that order.
 func (o *orderKey) canScan() bool {
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
 }
 
-// sortByScan yields rows in groups with equal values of the first sort key. Each group is sorted by
-// the remaining keys.
+// sortByScan yields rows in groups that are equal under the first Order. Each group is sorted by
+// the remaining Orders.
 func (s *searcher) sortByScan(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		scan := orderedScan{searcher: s, rows: rows, order: o, yield: yield}
@@ -41,7 +42,9 @@ func (s *searcher) sortByScan(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 	}
 }
 
-// orderedScan holds the state of sortByScan.
+// orderedScan holds the state of sortByScan. The sort field is the field of the first Order. If the
+// query restricts that field to a range, order[0].bounds holds this range (see impliedBounds), and
+// the scan may skip the terms outside these bounds.
 type orderedScan struct {
 	*searcher
 	rows    rowSet
@@ -117,9 +120,9 @@ func (o *orderedScan) emitWithoutValue() error {
 	return o.emit(rows)
 }
 
-// emit yields rows that are equal in the first sort key, sorted by the remaining keys.
+// emit yields rows that are equal under the first Order, sorted by the remaining Orders.
 func (o *orderedScan) emit(rows rowSet) error {
-	// There is nothing to sort if there is only one row or no further sort key. A single row is the
+	// There is nothing to sort if there is only one row or no further Order. A single row is the
 	// usual case for the terms that a scan passes on its way to a late page of results.
 	if rows.count == 1 || len(o.order) == 1 {
 		for row := range rows.all() {
@@ -141,7 +144,7 @@ func (o *orderedScan) emit(rows rowSet) error {
 }
 
 // emitGroup yields the matching rows in blocks, except for rows whose first value belongs to
-// another group. key is the group's value of the first sort key.
+// another group. key is the sort key that the group's rows have under the first Order.
 func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 	if err := o.spend(1); err != nil {
 		return err
@@ -163,7 +166,7 @@ func (o *orderedScan) matchingRows(blocks []postingBlock) rowSet {
 	return builder.build()
 }
 
-// filterByKey returns the subset of rows whose first sort key satisfies accept.
+// filterByKey returns the subset of rows whose sort key under the first Order satisfies accept.
 func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (rowSet, error) {
 	var accepted []uint32
 	for row := range rows.all() {
@@ -182,7 +185,7 @@ func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (ro
 }
 
 // rowsWithoutValue returns the matches that have nothing to sort by: no value at all, or only
-// values of other kinds.
+// values that the first Order cannot use, such as null, or strings in a numeric order.
 func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 	f := o.order[0].field
 	present, err := o.rowsWithMeta(markPresent, f.number)
@@ -248,7 +251,8 @@ func (o *orderedScan) scanStrings() error {
 	return texts.terms.err
 }
 
-// keyRange returns the range of keys in which matches can have terms with the given marker.
+// keyRange returns the range of keys in the terms tree in which matches can have terms with the
+// given marker.
 func (o *orderedScan) keyRange(mark byte) (from, to []byte) {
 	first := &o.order[0]
 	if first.bounds != nil && first.bounds.isNumeric() == (mark == markNumber) {

@@ -101,7 +101,7 @@ func (r *sortedRun) sortBuffered() {
 }
 
 // sortedRuns returns the sorted runs of a field. They cover the texts that are greater than or
-// equal to minText, or all texts if minText is empty or reverse is set.
+// equal to minText, or all texts if minText is empty. If reverse is set, minText must be empty.
 func (s *searcher) sortedRuns(f *Field, minText []byte, reverse bool) ([]*sortedRun, error) {
 	stringRun, err := s.stringRun(f, minText, reverse)
 	if err != nil {

@@ -64,7 +64,7 @@ func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 }
 
 // For any set of shapes, a search finds exactly the shapes with the requested relation, nearest
-// first.
+// first. There are 25 document IDs for up to 30 puts, so the last puts replace earlier shapes.
 func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 	coordinate := func(t *rapid.T, name string, limit float64) float64 {
 		return rapid.OneOf(rapid.Float64Range(-limit, limit), rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) })).Draw(t, name)
@@ -147,9 +147,9 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 	})
 }
 
-// A radius is in the unit of the query or, by default, of the field. An order by distance with
-// RoundTo treats "here" and "near", which are less than 100 apart, as a tie that the next order
-// breaks. Documents without a location come last.
+// A radius is in the unit of the query or, by default, of the field. With a RoundTo of 100, the
+// distances of "here" and "near" both round down to 0, so the next order breaks the tie. Documents
+// without a location come last.
 func TestSearch_SpatialUnits(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

@@ -32,7 +32,8 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 	}
 }
 
-// appendTextTerm appends the term of a string. A date is first converted to its canonical form.
+// appendDateOrStringTerm appends the term of a string. A date is first converted to its canonical
+// form.
 func appendTextTerm(dst, text []byte, exact bool) []byte {
 	var buf [timestamp.TextBytes]byte
 	if canonical, ok := timestamp.AppendCanonical(buf[:0], text); ok {
@@ -41,7 +42,8 @@ func appendTextTerm(dst, text []byte, exact bool) []byte {
 	return appendPlainTerm(dst, text, exact)
 }
 
-// appendPlainTerm appends the term of a string without checking for a date.
+// appendStringTerm appends the term of a string without checking for a date. Unless exact is set,
+// the string is lowercased.
 func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	dst = append(dst, markText)
 	start := len(dst)

@@ -32,9 +32,10 @@ func fieldKey(field uint16, term []byte) []byte {
 	return append(key, term...)
 }
 
-// prefixEnd returns a key that sorts after all keys that start with key, by appending 17 bytes of
-// 0xFF. This suffices because no text contains the byte 0xFF, no block number consists only of that
-// byte, and the hash of a long term has just 16 bytes.
+// prefixEnd returns a key that sorts after all keys that start with the given one, by appending 17
+// bytes of 0xFF. This suffices because no stored key continues with that many: UTF-8 text does not
+// contain the byte 0xFF, no block number consists only of that byte, and the hash of a long term
+// has just 16 bytes.
 func prefixEnd(key []byte) []byte {
 	return append(bytes.Clone(key), "\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF"...)
 }

@@ -17,7 +17,7 @@ type textIterator struct {
 }
 
 // iterateTexts returns an iterator over the texts that are greater than or equal to minText, or
-// over all texts if minText is empty or reverse is set.
+// over all texts if minText is empty. If reverse is set, minText must be empty.
 func (s *searcher) iterateTexts(f *Field, minText []byte, reverse bool) (*textIterator, error) {
 	runs, err := s.sortedRuns(f, minText, reverse)
 	if err != nil {

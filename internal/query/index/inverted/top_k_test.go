@@ -110,8 +110,8 @@ func (r *rankingModel) idf(q inverted.Query) float64 {
 // clauseScore returns the score that one clause gives a row.
 type clauseScore func(row *rankedRow) float64
 
-// clauses returns the clauses of q in the order in which their scores are added. Words are scored
-// by BM25 with k1 = 1.2 and b = 0.75.
+// clauses returns the clauses of q in the order in which their scores are added. factor is the
+// product of the Boost factors that enclose q. Words are scored by BM25 with k1 = 1.2 and b = 0.75.
 func (r *rankingModel) clauses(q inverted.Query, factor float64) (clauses []clauseScore) {
 	switch q := q.(type) {
 	case inverted.Equal:
@@ -151,6 +151,8 @@ func (r *rankingModel) clauses(q inverted.Query, factor float64) (clauses []clau
 	return clauses
 }
 
+// drawQuery draws a query that is nested at most depth levels deep. The test starts at depth 2, so
+// an Equal is only ever a subquery. No row has the kind "x" or the words w40 and w41.
 func (r *rankingModel) drawQuery(t *rapid.T, depth int) inverted.Query {
 	terms := func() (terms []inverted.Query) {
 		for range rapid.IntRange(1, 3).Draw(t, "terms") {

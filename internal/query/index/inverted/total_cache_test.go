@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The test indexes enough rows for two blocks, because only totals of several blocks are cached. It
-// then changes the value of random rows in three ways: by an ordinary flush, by flushing the Writer
-// that Writer.Detach returns, and by a flush that is rolled back. Old and new snapshots share the
-// cache, and each must see its own totals.
+// The total of a term is the number of rows that have it. It is cached only if the term has more
+// than one posting block, so the test indexes more than the 8192 rows of one block. It then changes
+// the value of random rows in three ways: by an ordinary flush, by flushing the Writer that
+// Writer.Detach returns, and by a flush that is rolled back. Old and new snapshots share the cache,
+// and each must see its own totals.
 func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	const documents, distinctValues, seed = 8300, 3, 1
 	t.Log("seed", seed)

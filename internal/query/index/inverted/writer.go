@@ -22,8 +22,9 @@ type Writer struct {
 	savedFields   int      // number of leading entries of byNumber that are already in the fields tree
 	changedFields []*Field // fields whose entry in the fields tree must be rewritten
 
-	arena   []byte       // holds the IDs and records
-	docs    []pendingDoc // in call order
+	arena []byte       // holds the IDs and records
+	docs  []pendingDoc // in call order
+	// records locates the buffered records in the arena, in call order.
 	records []span
 
 	totals *TotalCache // may be nil
@@ -39,7 +40,7 @@ type span struct{ off, bytes uint32 }
 // pendingDoc is a buffered document whose rows will be replaced.
 type pendingDoc struct {
 	id          span
-	firstRecord uint32 // index of its first record
+	firstRecord uint32 // index of its first record in Writer.records
 	recordCount uint32 // number of records; 0 deletes the document
 }
 
@@ -124,6 +125,7 @@ func (w *Writer) buffer(id string, entries []entry.Entry) error {
 
 func (w *Writer) spanFrom(start int) span { return span{uint32(start), uint32(len(w.arena) - start)} }
 
+// at returns the bytes of the arena that s covers.
 func (w *Writer) at(s span) []byte { return w.arena[s.off : s.off+s.bytes : s.off+s.bytes] }
 
 // appendRecord appends the record of one row to the arena; see record.go. The record holds

@@ -31,8 +31,8 @@ func newOrders(b *testing.B, companies int) []jsondoc.Value {
 	return all
 }
 
-// mapOrder returns the map result of an order. one is the JSON number 1, which is parsed in
-// advance.
+// mapOrder returns the map result of an order. The parameter one holds the JSON number 1, the value
+// of Count, so that it is not parsed for each order.
 func mapOrder(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	company, _ := doc.Field("Company")
 	weight, _ := doc.Field("Weight")

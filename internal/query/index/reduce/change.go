@@ -10,10 +10,10 @@ import (
 // IDs.
 type GroupID uint64
 
-// String returns the name that serves as the document ID of the group's result in the inverted
-// index: a letter that encodes the number of digits, followed by the ID in decimal, as in "a7" and
-// "b42". Names therefore sort like IDs, so results that are adjacent in the inverted index are also
-// stored next to each other by this package.
+// String returns the name under which the inverted index stores the group's result, in place of a
+// document ID. The name is a letter that encodes the number of digits, followed by the group ID in
+// decimal, as in "a7" and "b42". Names therefore sort like group IDs, so results that are adjacent
+// in the inverted index are also stored next to each other by this package.
 func (g GroupID) String() string {
 	text := strconv.AppendUint([]byte{'a'}, uint64(g), 10)
 	text[0] += byte(len(text) - 2)
@@ -35,7 +35,7 @@ type Change struct {
 	// Key is the encoded group key. Unlike Group, it is the same in every index with the same
 	// definition. It is valid for as long as Result is.
 	Key    []byte
-	Result jsondoc.Doc // the new result; nil if there is none
+	Result jsondoc.Doc // the new result; nil if the group has no rows left, or if Err is set
 	// Err is set if the group has rows but the reduce function failed. The function is retried when
 	// the group next changes.
 	Err error

@@ -18,7 +18,7 @@ func (v View) Check() iter.Seq[error] {
 			c.report(documentsTree, group, "documents have rows of a group that is not there")
 		}
 		if c.reachedEntries > 0 || v.groups.Entries() > 0 {
-			c.reachedEntries++ // the entry for the ID counters
+			c.reachedEntries++ // unless groupsTree is empty, it also has the entry at idCountersKey
 		}
 		if c.reachedEntries != v.groups.Entries() {
 			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which groups have %d", v.groups.Entries(), c.reachedEntries))
@@ -31,8 +31,8 @@ type checker struct {
 	view           View
 	yield          func(error) bool
 	stopped        bool
-	expected       map[GroupID]*contributions // from documentsTree, for the groups that are not checked yet
-	reachedEntries uint64                     // entries of groupsTree that were reached
+	expected       map[GroupID]*contributions // what documentsTree says about each group that is not checked yet
+	reachedEntries uint64                     // the records and nodes in groupsTree that the check has visited
 }
 
 // contributions sums up what the documents have contributed to one group.

@@ -55,7 +55,8 @@ func parseDecimal(text []byte) decimal {
 			d.exponent -= int32(afterPoint)
 		default:
 			// c is the e of an exponent. jsondoc accepts an exponent beyond ±400 only if the number
-			// is zero or tiny.
+			// is zero or tiny. Such an exponent could overflow d.exponent, so the number is left to
+			// parseWide, which rounds it.
 			e, err := strconv.Atoi(string(text[i+1:]))
 			if d.digits == 0 || err != nil || e < -400 || e > 400 {
 				return parseWide(text)
@@ -103,8 +104,10 @@ func parseWide(text []byte) decimal {
 func decimalFromBig(digits *big.Int, exponent int32) decimal {
 	ten, remainder := big.NewInt(10), new(big.Int)
 	for !digits.IsInt64() {
-		// Removing a trailing decimal zero needs a factor of 2 and saves less than 4 bits. Give up
-		// if even the best case does not fit in 64 bits.
+		// The loop shortens digits by moving its trailing decimal zeros into the exponent. Each
+		// such zero is a factor of 10 = 2 × 5, so digits has at most as many of them as it has
+		// trailing zero bits, and removing one saves less than 4 bits. If digits would exceed 64
+		// bits even then, skip the divisions.
 		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 {
 			return decimal{exponent: exponent, wide: digits}
 		}
@@ -243,9 +246,9 @@ func appendDigits(dst, digits []byte, exponent int) []byte {
 }
 
 // appendEncodedDecimal appends the stored form of d, which decoder.decimal reads. It starts with a
-// varint of twice the exponent, plus one for a wide number. A narrow number continues with its
-// digits as a varint. A wide number continues with a uvarint of twice its byte length, plus one if
-// it is negative, and then its big-endian magnitude.
+// varint of twice the exponent, plus one if d.wide is set. Without d.wide, d.digits follows as a
+// varint. With it, a uvarint of twice its byte length follows, plus one if it is negative, and then
+// its big-endian magnitude.
 func appendEncodedDecimal(dst []byte, d decimal) []byte {
 	if d.wide == nil {
 		return binary.AppendVarint(binary.AppendVarint(dst, 2*int64(d.exponent)), d.digits)

@@ -13,7 +13,7 @@ func CanonicalDecimal(number []byte) string {
 	return string(a.appendText(nil))
 }
 
-// AddWithRoundTrip returns a + b, computed as a + c + b - c, to show that subtracting c undoes
+// AddWithCanceledTerm returns a + b, computed as a + c + b - c, to show that subtracting c undoes
 // adding it.
 func AddWithRoundTrip(a, b, c []byte) string {
 	x := parseDecimal(c)

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// finishGroups updates every group of the batch in ID order, and calls onChange for each group
-// whose result has changed. It skips groups without an ID, whose rows were all discarded before the
-// flush.
+// finishGroups updates every group of the batch in group ID order, and calls onChange for each
+// group whose result has changed. It skips groups without an ID. The only rows of such a group came
+// from a Put that failed, or that a later Put or Delete of the same document replaced.
 func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) error {
 	order := make([]int, 0, len(w.groups.entries))
 	for i, g := range w.groups.entries {
@@ -33,9 +33,9 @@ func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) 
 	return nil
 }
 
-// finishGroup updates the group with index i in w.groups, and returns its new state. changed
-// reports whether the caller must be notified: the result has changed or was deleted, or the reduce
-// function failed.
+// finishGroup updates the stored record of the group w.groups.entries[i], and returns the group's
+// new result as a Change. changed reports whether the caller must be notified: the result has
+// changed or was deleted, or the reduce function failed.
 func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed bool, err error) {
 	g := &w.groups.entries[i]
 	recordKey := appendGroupID(w.scratch.key[:0], g.id)
@@ -44,7 +44,8 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 	if err != nil {
 		return change, false, err
 	}
-	stored = append(w.scratch.groups[:0], stored...) // copy the value: the aggregator may modify the tree
+	// Copy the value out of its page, because the aggregator may modify groupsTree.
+	stored = append(w.scratch.groups[:0], stored...)
 	w.scratch.groups = stored
 	rec := record{key: g.key}
 	if found {

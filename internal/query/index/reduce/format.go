@@ -6,38 +6,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// The storage format, which docs/format/reduce.md also describes. Numbers without a stated size are
-// uvarints, and "bytes" are prefixed with their length.
+// The storage format, which docs/format/reduce.md also describes. It consists of three B+trees.
+// Numbers without a stated size are uvarints, and "bytes" are prefixed with their length.
 //
 // The tree reduce-documents maps a document ID to:
 //
 //	document number, starting at 1; 0 if only totals are stored
-//	for each group that the document contributes to, in ID order:
+//	for each group that the document contributes to, in group ID order:
 //	  group ID
 //	  bytes: the contribution to the group's totals; empty if rows are stored
 //
 // The tree reduce-keys maps the key of a group, or its prefix and hash (key.go), to the group ID in
 // 8 bytes, big-endian.
 //
-// The tree reduce-groups maps a group ID in 8 bytes, big-endian, to:
+// The tree reduce-groups maps a group ID in 8 bytes, big-endian, to the group's record:
 //
 //	bytes: the key
-//	bytes: the result as a document; empty if the function failed
+//	bytes: the result as a document; empty if the reduce function failed
 //	the totals (totals.go), or the root of the row tree: its level in one byte, then its items
 //
-// A group ID followed by a node ID in 8 bytes, big-endian, maps to the items of another node of
-// that group's tree. The items at level 0 are rows, and those at higher levels are the results of
-// child nodes. An item consists of:
+// In the same tree, a group ID followed by a node ID in 8 bytes, big-endian, maps to the items of a
+// node below the root of that group's row tree. The items at level 0 are rows, and those at higher
+// levels are the results of child nodes. An item consists of:
 //
-//	document number; for a child node, a number that is at most those of its
-//	  documents and greater than those of the previous child
+//	document number; for a child node, a lower bound of the document numbers
+//	  in that child, which exceeds all document numbers in the previous child
 //	node ID; omitted at level 0
-//	bytes: the row or result as a document; empty if the function failed.
+//	bytes: the row or result as a document; empty if the reduce function failed.
 //	  For several rows of one document (multi_row.go): the byte 1, then their
 //	  result and each row, all as bytes
 //
-// There is no group 0. Its key maps to the last document number, group ID and node ID that were
-// assigned.
+// No group has the ID 0. In reduce-groups, that ID maps to the last document number, group ID and
+// node ID that were assigned (idCounters).
 const (
 	documentsTree = "reduce-documents"
 	keysTree      = "reduce-keys"

@@ -8,8 +8,9 @@ import (
 
 // Function is the reduce function of an index definition. Rows are JSON objects.
 //
-// Results are passed to Reduce again, in any grouping and order, though never a single result
-// alone. The final result must not depend on the grouping or the order. For a small group, Reduce
+// A large group is reduced in steps: Reduce is called on some of its rows, and the partial results
+// are then passed to Reduce as rows, though never a single result alone. The final result must not
+// depend on how the rows are divided among the calls, or on their order. For a small group, Reduce
 // receives all rows at once.
 type Function interface {
 	// AppendKey appends the values of the row's group key to dst. It must append the same number of

@@ -6,7 +6,8 @@ import (
 )
 
 // groupTable holds the groups that a batch touches. They are looked up by key while documents are
-// put, and by ID when the previous rows of documents are removed.
+// put, and by ID when the previous rows of documents are removed. Both maps yield a position in
+// entries, by which the rest of the package refers to a group during a batch.
 type groupTable struct {
 	entries []group
 	byKey   map[string]int
@@ -21,7 +22,8 @@ type group struct {
 	hasNewRows bool    // whether a row of the batch belongs to the group
 }
 
-// indexByKey returns the index of the group with the given key, adding the group if necessary.
+// indexByKey returns the index in g.entries of the group with the given key, adding the group if
+// necessary.
 func (g *groupTable) indexByKey(key []byte) int {
 	if i, ok := g.byKey[string(key)]; ok {
 		return i
@@ -32,7 +34,8 @@ func (g *groupTable) indexByKey(key []byte) int {
 	return len(g.entries) - 1
 }
 
-// indexByID returns the index of the group with the given ID, adding the group if necessary.
+// indexByID returns the index in g.entries of the group with the given ID, adding the group if
+// necessary.
 func (g *groupTable) indexByID(id GroupID) int {
 	if i, ok := g.byID[id]; ok {
 		return i

@@ -14,9 +14,10 @@ const (
 	objectMark = 0x60 // followed by the JSON text as a string
 )
 
-// keyBytesMax is the length of the longest group key that keysTree stores whole, which keeps groups
-// with similar keys together. A longer key is stored as a prefix and a collision-resistant hash. A
-// B+tree would accept keys four times as long, but fewer would fit in a page.
+// keyBytesMax is the length of the longest group key that keysTree stores whole. A longer key is
+// stored as a prefix and a collision-resistant hash. Keys are not simply all hashed, so that
+// similar keys stay next to each other in keysTree. A B+tree would accept keys four times as long,
+// but fewer would fit in a page.
 const keyBytesMax = 480
 
 // AppendKey appends v as one component of a group key. Values that belong to the same group have

@@ -9,8 +9,8 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // functions that cannot re-reduce their own output, such as a plain average, correct for small
 // groups.
 
-// multiRowMark is the first byte of an item that holds several rows. An item with one row is just
-// that row, which starts like any jsondoc.Doc.
+// multiRowMark is the first byte of the data of an item (node.go) that holds several rows. The data
+// of an item with one row is just that row, a jsondoc.Doc, which never starts with this byte.
 const multiRowMark = 0x01
 
 // appendMultiRow appends a result with the rows that it was reduced from. It omits the rows if they

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// item is an entry of a node.
+// item is an entry in a node of a row tree; see treeAggregator. At level 0 it holds what one
+// document contributes to the group, and at higher levels it refers to a child node.
 type item struct {
 	number uint64 // document number; for a child node, its lowest document number when it was written
 	node   uint64 // ID of the child node; 0 at level 0
@@ -148,8 +149,8 @@ func splitPoint(items []item, fill bool) int {
 	return len(items)
 }
 
-// fitRoot adds levels while the root is larger than capacity, and removes levels that are no longer
-// needed.
+// fitRoot adds levels while the items of the root take more than capacity bytes, and removes levels
+// that are no longer needed. It returns the level and the items of the new root.
 func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8, []item, error) {
 	for itemsSize(items) > capacity && len(items) > nodeItemsMin {
 		var err error

@@ -184,8 +184,9 @@ func reduceFromScratch(docs map[string]testDocument) (results []string) {
 	return results
 }
 
-// After any sequence of changes, the results equal a reduce over all rows at once. Put fails if it
-// has to reduce a bad row immediately, and the document then keeps its previous rows.
+// After any sequence of changes, the results equal a reduce over all rows at once. Put reduces the
+// rows that one document has in the same group immediately. If one of these is bad, Put fails, and
+// the document keeps its previous rows.
 func TestRows_EqualRecomputation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		env := storagetest.NewEnv(t)
@@ -233,7 +234,9 @@ func TestRows_EqualRecomputation(t *testing.T) {
 }
 
 // A transient failure of the function for some rows, such as a timeout, leaves no permanent gap:
-// the next change to the group retries the failed node.
+// the next change to the group retries the failed node. The function fails for the first leaf,
+// which holds document 0, and the group then has no result. The next change is to document 1999, in
+// the last leaf.
 func TestRows_RetriesFailedNodes(t *testing.T) {
 	reducer := &sumReducer{}
 	env, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(reducer), resultTracker{}
@@ -276,9 +279,11 @@ func (*averageReducer) Reduce(_ context.Context, dst []byte, rows []jsondoc.Valu
 	return p.Append(dst, fmt.Appendf(nil, `{"K":%s,"Count":%d,"Sum":%d}`, key.Raw(), count, sum/count))
 }
 
-// The function receives all rows of a small group at once, from however many documents, and never
-// receives the result for one document alone. Otherwise averageReducer would get the averages
-// wrong, which are in the field Sum of the expected results.
+// The function receives all rows of a small group at once, even if they come from several
+// documents, as in the group "few". The group "many of one" has many rows of one document, whose
+// result must not be passed to the function a second time. In either case, reducing a partial
+// result would make averageReducer compute a wrong average. The averages are in the field Sum of
+// the expected results.
 func TestRows_SmallGroupsAreReducedOnce(t *testing.T) {
 	env, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(&averageReducer{}), resultTracker{}
 	defer env.MustClose(t)

@@ -87,8 +87,8 @@ func (t *totalsAggregator) add(group int, d *decoder, subtract bool) {
 	}
 }
 
-// finish adds the totals that are stored in r to the group's pending changes, and stores the sum in
-// r as the new state and result.
+// finish adds the group's pending changes to the totals that are stored in r, and sets r.state and
+// r.result from the new totals.
 func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ GroupID, r *record) (hasRows bool, reduceErr, err error) {
 	if len(r.state) > 0 {
 		d := decoder{src: r.state}

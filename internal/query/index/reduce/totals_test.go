@@ -148,7 +148,8 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 }
 
 // totalsFromScratch recomputes all totals with exact fractions. Each result has the form "key count
-// sum(Items.N) sum(N)". A document without items counts as one row with a null key.
+// sum(Items.N) sum(N)". The two sums are accumulated in group.items and group.documents. A document
+// without items counts as one row with a null key.
 func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 	type group struct {
 		count            int
@@ -192,7 +193,8 @@ func formatRat(r *big.Rat) string {
 	return strconv.FormatFloat(f+0, 'g', -1, 64)
 }
 
-// formatResult converts a result to the format of totalsFromScratch, which rounds sums to float64.
+// formatResult converts a result, whose four fields are the key, the count and the two sums, to the
+// format of totalsFromScratch, which rounds sums to float64.
 func formatResult(t *rapid.T, result string) string {
 	doc, err := jsondoc.Parse([]byte(result))
 	must(t, err)

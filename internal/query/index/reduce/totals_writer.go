@@ -18,10 +18,11 @@ type TotalsWriter struct {
 	totals      totalsAggregator
 	segments    []pathSegment   // the path segments of all keys, parents first
 	boundValues []jsondoc.Value // the document, followed by the current value of each segment
-	meta        jsondoc.Value
-	keys        []valueSource
-	sums        []valueSource
-	key         []byte
+	// meta is the metadata of the document that is being put.
+	meta jsondoc.Value
+	keys []valueSource
+	sums []valueSource
+	key  []byte
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
@@ -154,8 +155,8 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found boo
 }
 
 // emitRow adds a row for the current values of the segments. The row's data is a count of 1
-// followed by its sums. The sizes are estimates: 16 bytes for each of these numbers, and an
-// overhead of 32 bytes per row.
+// followed by its sums, and 16 bytes are reserved for each of these numbers as an estimate. For the
+// size of the batch, emitRow estimates an overhead of 32 bytes per row.
 func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)

@@ -12,8 +12,8 @@ import (
 
 const (
 	// nodeBytesMax limits the total size of a node's items. A change costs one reduce of one node
-	// per level, so small nodes mean few rows per reduce and large nodes mean few levels. A value
-	// of this size also takes at most a quarter of a page, and so is stored inline.
+	// per level, so small nodes mean few rows per reduce and large nodes mean few levels. A node of
+	// this size also takes at most a quarter of a page, so the B+tree stores it inline.
 	nodeBytesMax = 1900
 	// nodeBytesMin is the size below which a node that has shrunk is merged with a neighbor.
 	nodeBytesMin = nodeBytesMax / 4
@@ -211,7 +211,8 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 	return result, nil
 }
 
-// reduce calls the function on t.values.
+// reduce calls the function on t.reduceInput, and returns the result in memory that the given arena
+// owns.
 func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
 	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.values)
 	clear(t.values)

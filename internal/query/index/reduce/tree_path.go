@@ -35,7 +35,9 @@ type NodeItem struct {
 	// the row, or the result of a child or of one document's several rows; nil if the function
 	// failed
 	Value jsondoc.Doc
-	Rows  int // rows under the item, or 1 for a row; 0 if too costly to count
+	// number of level-0 items under this item, or 1 at level 0, so that several rows of one
+	// document count once; 0 if too costly to count
+	Rows int
 }
 
 // Inspector computes TreePaths. It is meant to be short-lived and is not safe for concurrent use.
@@ -87,9 +89,10 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 	return paths, in.resolveDocumentIDs()
 }
 
-// documentIDFromKey returns the document ID in a key of documentsTree. An index of counters or time
-// series puts each such extension item of a document separately, and in its key a zero byte and a
-// hash follow the document ID.
+// documentIDFromKey returns the document ID in a key of documentsTree. The key is usually just that
+// ID. An index of counters or time series, however, calls Put once for each extension item of a
+// document, such as one counter. The key of an item is the document ID followed by a zero byte and
+// a hash.
 func documentIDFromKey(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)

@@ -88,6 +88,8 @@ func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 	}
 }
 
+// If only totals are stored, a document has one path to its group. MapResult is the document's own
+// contribution, and Result includes those of the other documents.
 func TestInspector_ExplainsTotals(t *testing.T) {
 	def := newTotals([]string{"K"}, "N")
 	env, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)

@@ -21,8 +21,8 @@ type Writer struct {
 	groups     groupTable
 	batchBytes int
 	store      store // valid during Flush
-	// scratch holds reusable buffers: a key and a value to write, and a copy of a record from
-	// groupsTree.
+	// scratch holds reusable buffers. key and value hold a B+tree entry to write, and groups holds
+	// a copy of one record from groupsTree.
 	scratch struct{ key, value, groups []byte }
 }
 
@@ -50,7 +50,9 @@ type document struct {
 	from, to int
 }
 
-// row is the contribution of a document to one group.
+// row is the buffered contribution of a document to one group. For a RowWriter, data is a map
+// result, or several that were combined (multi_row.go). For a TotalsWriter, it is an encoded count
+// and sums (totals.go).
 type row struct {
 	group int // index in Writer.groups
 	data  []byte
@@ -68,9 +70,10 @@ func (w *Writer) Delete(id string) { w.addDocument(id, len(w.rows)) }
 // Bytes returns the approximate memory used by the current batch.
 func (w *Writer) Bytes() int { return w.batchBytes }
 
-// Flush writes the batch to tx, and calls onChange for each group whose result has changed, in ID
-// order. Change.Result is valid only during the call. If a document was put several times, the last
-// call wins. The batch is empty afterwards, even after an error.
+// Flush writes the batch to tx, and calls onChange for each group whose result has changed, in
+// group ID order. Change.Result is valid only until onChange returns. If a document was put or
+// deleted several times in the batch, the last Put or Delete wins. The batch is empty afterwards,
+// even after an error.
 //
 // Errors of the reduce function are reported in Change.Err. Flush itself returns a *CorruptError,
 // or an error from storage, ctx or onChange; the caller must then discard the transaction.
@@ -199,8 +202,8 @@ func (w *Writer) replaceRows(ctx context.Context) error {
 }
 
 // replaceDocument passes the changes of one document to the aggregator, and updates the document's
-// entry in documentsTree. A new document gets a number only if rows are stored, because totals do
-// not need one.
+// entry in documentsTree. A new document gets a document number only if rows are stored. Totals,
+// whose aggregator is the one that reports needsOldData, have no use for the number.
 func (w *Writer) replaceDocument(d document) error {
 	key := append(w.scratch.key[:0], d.id...)
 	w.scratch.key = key
@@ -260,8 +263,10 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 	return value, err
 }
 
-// removeOldRows removes a document's old rows from the groups with IDs below stopAt, and returns
-// its old contribution to the group stopAt. If stopAt is 0, it removes all remaining rows.
+// removeOldRows advances old, which decodes the document's previous entry in documentsTree, up to
+// and including the group stopAt. It removes the document's rows from the groups with lower IDs,
+// and returns the old contribution to the group stopAt, or nil if there was none. If stopAt is 0,
+// it removes all remaining rows.
 func (w *Writer) removeOldRows(document uint64, old *decoder, stopAt GroupID) ([]byte, error) {
 	for old.hasMore() {
 		rest := old.src

@@ -16,7 +16,7 @@ const (
 )
 
 // discarded classifies the digits that truncation removed, relative to half a unit of the last
-// remaining digit.
+// remaining digit. It is exact if they were all zero.
 type discarded uint8
 
 const (
@@ -51,8 +51,8 @@ func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 	return u, dropped
 }
 
-// roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient
-// and the digits that were dropped.
+// roundsAway reports whether mode r rounds a number away from zero. coeff is the number's truncated
+// coefficient, and dropped classifies the digits that the truncation removed.
 func (r Rounding) roundsAway(coeff uint192, dropped discarded, negative bool) bool {
 	switch r {
 	case ToEven:

@@ -62,7 +62,10 @@ func Parse(s string) (d Decimal, ok bool) {
 			break
 		}
 		sawDigit = true
-		if coeff.bitLen() > 128 { // coeff already has more digits than a Decimal keeps
+		// coeff already has more digits than a Decimal keeps, so the digit is skipped. sticky
+		// records for the function fit whether any skipped digit was nonzero, which affects
+		// rounding.
+		if coeff.bitLen() > 128 {
 			sticky = sticky || c != '0'
 			if !sawPoint {
 				scale--

@@ -35,9 +35,9 @@ type RoundTrip struct {
 	BodyCut, Cut bool
 }
 
-// Contract checks requests and responses against the OpenAPI document. A request may have
-// undescribed fields, which the server ignores, and its enum values are case-insensitive. A
-// response must match the document exactly.
+// Contract checks requests and responses against the OpenAPI document, which is generated from the
+// descriptions in the routes. A request body may have undescribed properties, which the server
+// ignores, and its enum values are case-insensitive. A response must match the document exactly.
 type Contract struct {
 	mu        sync.Mutex
 	doc       map[string]any
@@ -218,10 +218,10 @@ func (c *Contract) checkBody(op map[string]any, pointer string, trip *RoundTrip)
 // checkResponse checks the status and the body of the response. op and pointer are as for
 // checkBody.
 //
-// An error response is checked against the "default" response, which describes the standard error
-// body, if the route does not list its status or if its body has the property Type. That test tells
-// a standard error from a listed response with the same status, such as the 404 of a missing
-// document.
+// The "default" response of op describes the standard error body. An error response is checked
+// against it if the route does not list its status, or if its body has the property Type. That
+// property distinguishes a standard error from a listed response with the same status, such as the
+// 404 of a missing document.
 func (c *Contract) checkResponse(op map[string]any, pointer string, trip *RoundTrip) []string {
 	status := strconv.Itoa(trip.Status)
 	response, ok := lookup(op, "responses", status).(map[string]any)

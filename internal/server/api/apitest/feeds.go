@@ -98,8 +98,8 @@ func (n *Node) WantSockets(want int) {
 }
 
 // StartBlockedQuery starts a query that waits for a stale index, and returns the channel that
-// receives its response. To make the index stale, it stores users/1, queries it, stops the indexing
-// of db1, and stores users/2.
+// receives the query's response. To get a stale index, it stores users/1, runs a query that creates
+// an auto-index, stops the indexing of db1, and stores users/2.
 func (n *Node) StartBlockedQuery() <-chan Response {
 	n.T.Helper()
 	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)

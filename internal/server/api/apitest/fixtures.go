@@ -98,7 +98,8 @@ func (n *Node) AddConflictVersion(t testing.TB, id, text string) {
 	}
 }
 
-// CounterOps returns the body of a request that applies ops to the counters of a document.
+// CounterOps returns the body of a request that applies ops to the counters of a document. ops
+// holds one JSON object for each counter operation, separated by commas.
 func CounterOps(id, ops string) string {
 	return `{"Documents":[{"DocumentId":"` + id + `","Operations":[` + ops + `]}]}`
 }
@@ -166,8 +167,9 @@ func (n *Node) AwaitStartedOperation(started Response) Response {
 	}
 }
 
-// LeaseSnapshot opens a snapshot of db1. It returns the name and value of the header that selects
-// the snapshot, and the snapshot's State property.
+// LeaseSnapshot opens a snapshot of db1 for use in later requests. It returns the name and value of
+// the header that selects the snapshot. state is the property State of the response: the last etag
+// in the snapshot and the database ID, which a client sends back in a ReadSet.
 func (n *Node) LeaseSnapshot() (header []string, state string) {
 	n.T.Helper()
 	resp := n.Want(http.StatusCreated, "POST", SnapshotsPath, "")

@@ -48,7 +48,8 @@ func StartOn(t testing.TB, disk vfs.FS) *Node {
 	return StartWith(t, disk, api.New)
 }
 
-// StartWith is like StartOn, but calls newHandler to create the handler, and applies settings.
+// StartWith is like StartOn, but calls newHandler to create the handler. settings are command-line
+// flags of the server, such as "--Security.AllowedHosts=*".
 func StartWith(t testing.TB, disk vfs.FS, newHandler func(api.Options) *api.Handler, settings ...string) *Node {
 	t.Helper()
 	// These are the host names that tests send on raw connections.
@@ -60,8 +61,8 @@ func StartWith(t testing.TB, disk vfs.FS, newHandler func(api.Options) *api.Hand
 	return StartWithOptions(t, newHandler, server.Options{Config: cfg, FS: disk})
 }
 
-// StartWithOptions is like StartWith, but takes the server's options. It sets the clock, the
-// logger, the version and the URL.
+// StartWithOptions is like StartWith, but takes the server's options. It overwrites the clock, the
+// logger, the version and the URL in o.
 func StartWithOptions(t testing.TB, newHandler func(api.Options) *api.Handler, o server.Options) *Node {
 	t.Helper()
 	n := &Node{T: t}
@@ -164,7 +165,8 @@ type Handler = api.Handler
 // NewHandler returns the API with all routes.
 func NewHandler(o Options) *Handler { return api.New(o) }
 
-// NewWithFeedTiming is like NewHandler, but sets the timing of feeds.
+// NewWithFeedTiming is like NewHandler, but sets the timing of the WebSockets that send events to
+// clients (see web.FeedTiming).
 func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout time.Duration) *api.Handler {
 	o.FeedTiming = web.FeedTiming{BatchInterval: batchInterval, PingInterval: pingInterval, WriteTimeout: writeTimeout}
 	return api.New(o)

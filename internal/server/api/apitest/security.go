@@ -27,7 +27,8 @@ type CallerKind struct {
 // CallerKinds registers and returns every kind of caller. The caller "none" has no credentials, and
 // "unknown" has a certificate that is not registered. "no database" is a valid user without access
 // to any database, and "other admin" administers only db2. "read", "read-write" and "admin" have
-// that access to db1. Only "read-write key" uses an API key instead of a certificate.
+// that access to db1. "node" has the security clearance of a node of the cluster. Only "read-write
+// key" uses an API key instead of a certificate.
 //
 // A new kind of credential needs a line here, and "make golden". The last caller must be allowed
 // everything: tests call a route with each caller in turn, and then expect the newest entry in the
@@ -74,7 +75,9 @@ func (n *Node) DoTLS(h http.Handler, authenticate func(*http.Request), method, p
 	return Response{w.Code, w.Header(), w.Body.String()}
 }
 
-// StartSecured starts a secured node. Node.Do and Node.Want use its unsecured address.
+// StartSecured starts a node that authenticates the callers of requests over TLS (see Node.DoTLS).
+// The node also serves plain HTTP to local callers, with full access; Node.Do and Node.Want use
+// that address.
 func StartSecured(t *testing.T) *Node {
 	t.Helper()
 	return StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",

@@ -152,7 +152,8 @@ func (h *handler) deleteNode(r *web.Request) error {
 	return h.writeMemberResult(r, result, err, warnings...)
 }
 
-// readRemoval reads the parameters of a route that removes a node.
+// readRemoval reads the parameters of a route that removes a node. The parameter force removes the
+// node even if the cluster then loses its majority.
 func readRemoval(r *web.Request) (membership.Removal, error) {
 	tag, err := nodeTagParam(r)
 	if err != nil {
@@ -168,6 +169,8 @@ func (h *handler) promoteNode(r *web.Request) error { return h.changeRole(r, sta
 // demoteNode makes a node a watcher, which receives the Raft log but does not vote.
 func (h *handler) demoteNode(r *web.Request) error { return h.changeRole(r, state.Watcher) }
 
+// changeRole gives the node in the parameter nodeTag another role in Raft. The parameter force
+// makes the change even if the nodes that respond would not be a majority afterwards.
 func (h *handler) changeRole(r *web.Request, role state.Role) error {
 	tag, err := nodeTagParam(r)
 	if err != nil {
@@ -190,13 +193,13 @@ func nodeTagParam(r *web.Request) (string, error) {
 	return tag, nil
 }
 
-// expectsEmptyResponse reports whether the request comes from an official client. On routes where
-// these clients expect an empty response, they fail if it has a body.
+// expectsEmptyResponse reports whether the request comes from one of RavenDB's official client
+// libraries. On routes where these clients expect an empty response, they fail if it has a body.
 func expectsEmptyResponse(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
 
 // writeMemberResult writes the result of a change to the cluster's nodes. If a node was removed,
 // the result lists the databases that had no replica on any other node, and are therefore gone.
-// Official clients get an empty response instead (see expectsEmptyResponse). If err is not nil,
+// RavenDB's clients get an empty response instead (see expectsEmptyResponse). If err is not nil,
 // writeMemberResult writes nothing and returns err.
 func (h *handler) writeMemberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
@@ -228,7 +231,7 @@ func (h *handler) bootstrapCluster(r *web.Request) error {
 	return nil
 }
 
-// awaitIndex responds once this node has applied the Raft log up to the given index.
+// awaitRaftIndex responds once this node has applied the Raft log up to the given index.
 func (h *handler) awaitIndex(r *web.Request) error {
 	index, err := r.Int64Param("index")
 	if err != nil {
@@ -279,8 +282,9 @@ func (h *handler) promoteReplica(r *web.Request) error {
 	})
 }
 
-// reorderMembers sets the order in which clients prefer the nodes of a database. For official
-// clients, it discards the response that changeGroup has written (see expectsEmptyResponse).
+// reorderMembers sets the order in which clients prefer the nodes of a database. If Fixed is true
+// in the body, that order is restored when a member returns after a failure. For RavenDB's clients,
+// reorderMembers discards the response that changeGroup has written (see expectsEmptyResponse).
 func (h *handler) reorderMembers(r *web.Request) error {
 	err := h.changeGroup(r, func(name string) (state.Command, error) {
 		body, err := r.ReadObject()
@@ -301,9 +305,9 @@ func (h *handler) reorderMembers(r *web.Request) error {
 	return err
 }
 
-// modifyTopology places a database on exactly the nodes listed in the body. The lists Members,
-// Promotables and Rehabs are joined, and only the first is required. New replicas become members
-// once they have caught up, regardless of which list names them.
+// modifyTopology places a database on exactly the nodes listed in the body. It treats Members,
+// Promotables and Rehabs as one list of nodes, and requires only Members to be present. New
+// replicas become members once they have caught up, regardless of which list names them.
 func (h *handler) modifyTopology(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// startMember starts a node that can connect to other nodes. Each node needs a different seed.
+// startNetworkedNode starts a node that can connect to other nodes. Each node needs a different
+// seed.
 func startMember(t *testing.T, seed uint64) *apitest.Node {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -60,7 +61,9 @@ func waitForState(n *apitest.Node, description string, done func(*state.State) b
 }
 
 // This test takes a node through its life cycle as an operator would: the node joins, changes its
-// role in the cluster and in a database group, and is removed.
+// role in the cluster and in a database group, and is removed. While the cluster has both nodes,
+// the test also calls the routes that wait for replication, inspect the cluster, finish an upgrade
+// and start an election.
 //
 // Node b first deletes the db1 that every test node starts with, because a node that has databases
 // cannot join. It cannot join with the tag FRGN, which has a special meaning in change vectors

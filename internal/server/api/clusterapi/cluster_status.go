@@ -24,6 +24,8 @@ type clusterStatusResponse struct {
 	Databases []clusterDatabase
 	Events    []eventlog.Event
 
+	// ObserverSuspended is true if an operator has suspended the observer, which changes database
+	// groups when nodes fail and return (see package observer).
 	ObserverSuspended bool
 }
 
@@ -42,7 +44,7 @@ type clusterNode struct {
 	Started   *time.Time
 	Version   string
 	Problems  []gossip.Problem
-	Unreached []string // tags of the nodes that are up, but that the node Tag cannot connect to
+	Unreached []string // tags of the nodes that are up, but to which the described node cannot connect
 	Load      nodeLoad
 }
 
@@ -91,7 +93,9 @@ type clusterLink struct {
 // call into the Raft loop, which may be blocked on the disk.
 const peerStatusTimeout = 500 * time.Millisecond
 
-// getClusterStatus returns the status of all nodes and databases, and recent events.
+// getClusterStatus returns the status of all nodes and databases, and recent events. It takes the
+// health and load of each node from the last report that the node has gossiped, which is the field
+// Record of its monitor.NodeOverview.
 func (h *handler) getClusterStatus(r *web.Request) error {
 	overview := h.monitor.ClusterOverview()
 	status := clusterStatusResponse{

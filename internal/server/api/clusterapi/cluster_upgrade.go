@@ -6,6 +6,8 @@ import (
 )
 
 // getUpgrade returns the build that each node runs, and whether the cluster version can be raised.
+// The cluster version determines which commands may appear in the Raft log, so it can be raised
+// only when the builds of all nodes know the new version.
 func (h *handler) getUpgrade(r *web.Request) error {
 	return r.JSON(h.addGossipedBuilds(h.server.Cluster().CheckUpgrade(r.HTTP.Context())))
 }
@@ -19,9 +21,9 @@ func (h *handler) finishUpgrade(r *web.Request) error {
 	return r.JSON(upgrade)
 }
 
-// addGossipedBuilds fills in the build of each node that responded to the upgrade check without
-// naming its build. It uses the product version that the node gossips. A NewestVersion of 0 means
-// that the node did not respond.
+// addGossipedBuilds fills in the build of each node that responded to Cluster.CheckUpgrade without
+// naming its build. It uses the release of Rookery that the node gossips. A NewestVersion of 0
+// means that the node did not respond.
 func (h *handler) addGossipedBuilds(upgrade cluster.Upgrade) cluster.Upgrade {
 	overview := h.monitor.ClusterOverview()
 	for i := range upgrade.Nodes {

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The test drivers of official clients form clusters and simulate node failures by sending scripts
-// to the admin console. In RavenDB, such a script calls the server's internal objects, such as
-// server.ServerStore. Rookery has no such objects: the node recognizes the few statements that the
-// drivers send, emulates their effect, and rejects all others.
+// The test drivers of RavenDB's client libraries form clusters and simulate node failures by
+// sending scripts to the admin console. In RavenDB, such a script calls the server's internal
+// objects, such as server.ServerStore. Rookery has no such objects: the node recognizes the few
+// statements that the drivers send, emulates their effect, and rejects all others.
 
 // ConsolePath is the path of the admin console. It is the only route that a node still serves after
 // a script has simulated its failure (see consoleSilence).
@@ -132,6 +132,7 @@ func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
 	return h.server.AwaitIndex(r.HTTP.Context(), 1)
 }
 
+// consoleAwaitIndex waits until the node has applied the Raft log up to the index in args[0].
 func (h *handler) consoleAwaitIndex(r *web.Request, args []string) error {
 	index, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {

@@ -14,8 +14,9 @@ const consolePath = "/admin/console?serverScript=true"
 
 func scriptBody(script string) string { return `{"Script":` + strconv.Quote(script) + `}` }
 
-// The test drivers of the official clients form clusters by sending these scripts to the admin
-// console. test/e2e covers their effect on several nodes.
+// The test drivers of RavenDB's client libraries form clusters by sending these scripts to the
+// admin console. test/e2e covers their effect on several nodes. The last script needs a Raft index
+// that the node has applied, and uses the Etag of the cluster topology for that.
 func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -33,8 +34,8 @@ func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 }
 
 // A script with one unsupported statement has no effect at all. To show that, several scripts begin
-// with the supported statement silence, which would make the node reject further requests. The last
-// request checks that the node still serves them.
+// with a supported statement (the constant silence) that would make the node reject further
+// requests. The last request checks that the node still serves them.
 func TestConsole_RejectsOtherScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -87,8 +87,10 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backupSummaryJSON [
 // Promotables and rehabs do not count, since they lack data.
 func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
 
-// getDatabaseRecord returns the record of the database that the query parameter name selects. If
-// there is none, it responds with 404, which clients turn into null.
+// getDatabaseRecord returns the record of the database that the query parameter name selects. A
+// database record is the JSON object in the cluster state that defines a database: its topology,
+// settings, indexes and so on. If there is none, getDatabaseRecord responds with 404, which clients
+// turn into null.
 func (h *handler) getDatabaseRecord(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -102,6 +104,8 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 	return nil
 }
 
+// writeDatabaseRecord writes the record of db as clients see it: the secrets of tasks and
+// connection strings are masked, and the index definitions have the form that clients expect.
 func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	indexes := db.Field("Indexes")
 	if indexes != nil {
@@ -475,7 +479,8 @@ func joinWarnings(warnings []string) string {
 	return text
 }
 
-// putClientConfiguration replaces the client configuration of a database.
+// putClientConfiguration replaces the client configuration of a database: the settings that the
+// server stores for client libraries to fetch.
 func (h *handler) putClientConfiguration(r *web.Request) error {
 	configuration, err := r.ReadRawObject()
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The last request shows that the database still exists after the refused deletion.
 func TestDatabases_LockPreventsDeletion(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

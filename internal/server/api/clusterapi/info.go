@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getRoot identifies the product and lists useful links, for a person who opens the server's URL in
-// a browser.
+// getRoot identifies the product and lists useful links, which a browser shows at the server's URL.
+// Anonymous callers do not get the version or the node's tag.
 func (h *handler) getRoot(r *web.Request) error {
 	r.Str(`{"Product":"Rookery"`)
 	if !r.IsAnonymous() {
@@ -46,7 +46,7 @@ func writeBuildInfo(r *web.Response) {
 }
 
 // getHealth succeeds if the database is open and accepts writes, and the node has no disk problem
-// because of which clients should prefer another node.
+// that should send clients to another node.
 func (h *handler) getHealth(r *web.Request) error {
 	if err := h.monitor.DiskProblem(); err != nil {
 		return err

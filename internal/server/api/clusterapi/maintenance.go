@@ -2,7 +2,9 @@ package clusterapi
 
 import "github.com/rookerydb/rookery/internal/server/api/web"
 
-// drainNode takes a node out of service.
+// drainNode begins to drain a node, which takes it out of service: leadership, tasks and clients
+// move to other nodes, and with the parameter moveReplicas so do its replicas. drainNode does not
+// wait for the drain to finish, and responds with its progress, like getDrain.
 func (h *handler) drainNode(r *web.Request) error {
 	tag, err := nodeTagParam(r)
 	if err != nil {

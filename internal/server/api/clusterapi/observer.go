@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// getDecisions lists the observer's decisions, newest first.
+// getDecisions lists the observer's decisions, newest first. The observer runs on the leader, and
+// changes database groups when nodes fail and return (see package observer). The Index and Term of
+// a decision identify its entry in the Raft log.
 func (h *handler) getDecisions(r *web.Request) error {
 	type decision struct {
 		Index, Term     uint64
@@ -150,7 +152,7 @@ type catchUpStatus struct {
 	Node, Role       string
 	Mentor, Replaces *string
 	Status           state.ReplicaStatus
-	Reason           *string // why the replica was demoted
+	Reason           *string // why the replica was demoted from member to rehab
 }
 
 func catchUpStatuses(overview *monitor.ClusterOverview, d *state.Database) []catchUpStatus {

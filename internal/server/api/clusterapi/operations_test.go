@@ -108,8 +108,9 @@ func startBlockedCompaction(n *apitest.Node, name string) (release chan struct{}
 }
 
 // A failed operation has the exception result that clients expect. A canceled one has the status
-// "Canceled", which version 4 clients need spelled "Cancelled". An ID that is only reserved counts
-// as in progress. The routes for the server's operations do not find an operation of a database.
+// "Canceled", which RavenDB's clients of version 4 need spelled "Cancelled". An ID that is only
+// reserved counts as in progress, and an ID that was never issued, here 1, is not found. The routes
+// for the server's operations do not find an operation of a database.
 func TestOperations_ReportFinalStatesInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

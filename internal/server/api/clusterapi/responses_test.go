@@ -9,7 +9,9 @@ import (
 )
 
 // This test calls the routes that need a secured node or several nodes, so that apitest compares
-// their responses with the descriptions in the route table.
+// their responses with the descriptions in the route table. It grows the cluster to three nodes,
+// drains and resumes the last of them, and then stops that node and reserves its place for a
+// replacement.
 func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 	t.Parallel()
 	node := apitest.StartFullNode(t)

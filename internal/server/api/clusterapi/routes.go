@@ -28,9 +28,12 @@ type handler struct {
 	stop          func() // shuts the process down; nil for an embedded node
 }
 
-// Routes returns the routes for nodes, databases, topology and operations. stop ends the process,
-// and is called when a script sent to the admin console (see ConsolePath) requests that. It is nil
-// for a node that is embedded in another program.
+// Routes returns the routes for nodes, databases, topology and operations. Type names in their
+// bodies and responses, such as Begun and Toggled, refer to the shared types in schemas.go of
+// package api.
+//
+// stop ends the process, and is called when a script sent to the admin console (see ConsolePath)
+// requests that. It is nil for a node that is embedded in another program.
 func Routes(env *web.Env, stop func()) []web.Route {
 	h := &handler{
 		env:           env,

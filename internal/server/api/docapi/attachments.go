@@ -24,7 +24,9 @@ func attachmentParams(r *web.Request) (id, name string, err error) {
 	return id, name, err
 }
 
-// putAttachment stores the request body, of any length, as an attachment of a document.
+// putAttachment stores the request body, of any length, as an attachment of a document. It first
+// streams the body into the database (see database.Uploads), and then attaches that content with
+// one command.
 func (h *handler) putAttachment(r *web.Request) error {
 	id, name, err := attachmentParams(r)
 	if err != nil {
@@ -148,7 +150,8 @@ var (
 )
 
 // sendAttachment responds with the content of an attachment, or with 404. http.ServeContent handles
-// ranges and conditional requests.
+// ranges and conditional requests. It needs r.Writer, which a request inside a multi_get does not
+// have, so such a request is rejected.
 func sendAttachment(r *web.Request, ref attachmentRef) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an attachment inside multi_get", Hint: "POST attachments/bulk answers with many"}

@@ -15,6 +15,8 @@ import (
 // postAttachments returns several attachments in one multipart response. The first part is a JSON
 // object that lists the metadata of each requested attachment, or null if it does not exist. One
 // part for each existing attachment follows.
+//
+// The parts are streamed to r.Writer. A request inside a multi_get has no Writer, and is rejected.
 func (h *handler) postAttachments(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "attachments inside multi_get"}

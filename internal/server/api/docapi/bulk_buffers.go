@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// bulkBuffers holds the parsed request and the documents of one batch until it is stored. It is
-// pooled, because allocating new buffers for each batch would cost as much as parsing it.
+// bulkBuffers holds the parsed request and the documents of one batch until the batch is stored.
+// The buffers are pooled, because allocating new ones for each batch would cost as much as parsing
+// the batch.
 type bulkBuffers struct {
 	parser    jsondoc.Parser
 	body      []byte // the parsed request body

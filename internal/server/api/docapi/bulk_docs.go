@@ -33,7 +33,9 @@ type bulkRequest struct {
 	form *multipart.Reader // positioned after the commands; nil if the body is plain JSON
 	// where readContents stores the content of each AttachmentPUT, in the order of the form's parts
 	contents []*bundle.Content
-	uploads  *database.Uploads
+	// uploads writes the attachment contents to the database before the commands that attach them
+	// run.
+	uploads *database.Uploads
 }
 
 // bulkKind is a type of batch command, with its case-insensitive name and its decoder.

@@ -74,7 +74,8 @@ func (*bulkRequest) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.ID, c.Out.Existed, c.Out.ChangeVector) }}, nil
 }
 
-// decodeSaveRevision decodes a ForceRevisionCreation.
+// decodeSaveRevision decodes a ForceRevisionCreation, which saves the stored version of a document
+// as a revision, regardless of the revisions configuration.
 func (*bulkRequest) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 	id, err := web.StringField(v, "Id")
 	if err == nil && id == "" {

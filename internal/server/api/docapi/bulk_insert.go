@@ -72,7 +72,8 @@ func (b *bulkInsert) cleanup() {
 	}
 }
 
-// bulkInsert streams the commands of one request into a database.
+// bulkInsert streams the commands of one request into a database. It divides the stream into
+// batches (insertBatch), and stores each in one transaction.
 //
 // It is a pipeline of three stages. The reader goroutine (readBatches) decodes commands into one
 // batch while the previous batch is being applied, and the batch before that is being written to
@@ -82,10 +83,11 @@ func (b *bulkInsert) cleanup() {
 // leaves its partly filled batch in the channel partialBatch, where storeAll can take it on a
 // timer. As a result, the commands of a slow client are stored without much delay.
 type bulkInsert struct {
-	h             *handler
-	r             *web.Request
-	db            *database.DB
-	body          io.Reader
+	h    *handler
+	r    *web.Request
+	db   *database.DB
+	body io.Reader
+	// skipUnchanged makes a put write nothing if the stored document has the same body.
 	skipUnchanged bool
 	separator     byte // separator for IDs that the server completes
 
@@ -189,8 +191,9 @@ func (b *inflightBatch) done() <-chan struct{} {
 // submit starts storing batch without waiting for it. The batch can be applied while prev is being
 // written, but is stored only if prev succeeds. submit returns nil if batch is nil or empty.
 //
-// dbBatch.Failed starts at -1, so that awaitBatch can distinguish a rejected command, whose index
-// the database stores there, from any other error.
+// If the database rejects a command, it sets dbBatch.Failed to the index of that command in
+// batch.commands. The field starts at -1, so that awaitBatch can distinguish a rejected command
+// from any other error.
 func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *inflightBatch) *inflightBatch {
 	if batch == nil {
 		return nil

@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// BenchmarkBulkInsert stores 1 KB documents, 10,000 per request, on an in-memory disk.
+// BenchmarkBulkInsert stores 1 KB documents, 10,000 per request, on an in-memory disk. The
+// expression "[,"[min(i, 1)] puts the opening bracket before the first command, and a comma before
+// each of the others.
 func BenchmarkBulkInsert(b *testing.B) {
 	n := apitest.Start(b)
 	line := strings.Repeat(`{"Product":"products/17-A","PricePerUnit":12.5,"Quantity":6},`, 14)

@@ -112,7 +112,8 @@ func (b *bulkInsert) decode(stream *bulkinsert.Reader, c bulkinsert.Command) err
 	return nil
 }
 
-// decodeObject is the general path of decode, for any command that cutPut cannot handle.
+// decodeObject is the general path of decode, for any command that cutPut cannot handle. It ignores
+// a HeartBeat, with which an idle client keeps its connection alive.
 func (b *bulkInsert) decodeObject(stream *bulkinsert.Reader, c bulkinsert.Command, v jsondoc.Value) error {
 	typ, err := web.StringField(v, "Type")
 	if err != nil {

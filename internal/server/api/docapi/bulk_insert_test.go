@@ -35,6 +35,8 @@ func putCommandJSON(id string) string {
 	return fmt.Sprintf(`{"Id":%q,"Type":"PUT","Document":{"name":%q,"@metadata":{"@collection":"Users"}}}`, id, id)
 }
 
+// The stream has variations that must be accepted: no comma between the first two commands, a
+// heartbeat, and a put with white space, a lower-case type and its properties in another order.
 func TestBulkInsert_StoresDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -55,7 +57,8 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 }
 
 // The commands before a rejected command are stored. Both the response and the operation's state
-// identify the rejected command.
+// identify the rejected command. The last arguments of wantFailure are a substring of the error and
+// the IDs that must be stored. For command 3, "byte 1" matches only the first digit of its offset.
 func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -86,7 +89,8 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 }
 
 // The response is sent when the array ends or a command fails, even though the client keeps its
-// request open. The server later closes the connection if the client stays idle.
+// request open. The second stream fails on invalid syntax, and the third on a put that would move a
+// document to another collection. The server later closes the connection if the client stays idle.
 func TestBulkInsert_RespondsWhileRequestIsStillOpen(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -216,6 +220,8 @@ func TestBulkInsert_EndsWhenDatabaseCloses(t *testing.T) {
 	conn.Want(http.StatusServiceUnavailable, "POST").WantError(t, "DatabaseLoadFailureException", "closed")
 }
 
+// Each bulk insert sends the same two documents. The database's last etag advances by 2 if they are
+// written, and stays the same if they are skipped.
 func TestBulkInsert_SkipsUnchangedDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -28,9 +28,9 @@ type replicaWait struct {
 // readReplicaWait reads the parameters that make a batch wait for replication. If the client gives
 // only a timeout, the batch waits for one other node.
 //
-// If the database has fewer other members than the batch is to wait for, the batch waits for those
-// that there are. That is an error instead if the client gave the number explicitly and has not
-// turned off timeout errors.
+// The database group may have fewer other members than the batch is to wait for. readReplicaWait
+// then returns an error if the client gave the number explicitly and has not turned off timeout
+// errors. Otherwise, the batch waits for all other members.
 func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	timeout, err1 := r.TimeSpanParam("waitForReplicasTimeout")
 	failOnTimeout, err2 := r.BoolParam("throwOnTimeoutInWaitForReplicas")

@@ -12,7 +12,8 @@ import (
 )
 
 // getChanges serves the changes WebSocket, on which a client subscribes to changes and receives
-// notifications.
+// notifications. Unlike the database's change feed, it reports only the changes that happen while
+// the client is connected.
 func (h *handler) getChanges(r *web.Request) error {
 	socket := changesSocket{
 		handler: h,

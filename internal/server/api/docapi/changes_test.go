@@ -25,7 +25,8 @@ import (
 
 const changesPath = "/databases/db1/changes"
 
-// watcher is a client of the changes API.
+// watcher is a client of the changes WebSocket, on which it watches for changes and receives
+// notifications.
 type watcher struct {
 	t             testing.TB
 	conn          *websocket.Conn
@@ -354,7 +355,8 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// A connection can have 4096 watches; one more closes it.
+// A connection can have 4096 watches. One more closes it, with StatusPolicyViolation and a reason
+// that names the limit.
 func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -374,8 +376,8 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	}
 }
 
-// A client that does not read blocks no writes. It is disconnected with a reason that says it has
-// missed changes.
+// A client that does not read blocks no writes. It is disconnected with StatusTryAgainLater, and
+// with a reason that says it has missed changes and must read again.
 func TestChanges_DisconnectSlowClient(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -422,8 +424,8 @@ func startWithLongFeedTimeouts(t testing.TB) *apitest.Node {
 	})
 }
 
-// Disabling or deleting a database closes its watchers with a reason, and new connections are
-// rejected.
+// Disabling or deleting a database closes the connections of its watchers, with StatusGoingAway and
+// a reason that says the database is closed. New connections are rejected.
 func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)

@@ -246,7 +246,8 @@ func (b *clusterBatch) decodeExchangeDelete(v jsondoc.Value) error {
 }
 
 // readExchangeKey reads the key of a compare-exchange value, and the index that the value must have
-// for the transaction to commit. Index 0 means that the value must not exist.
+// for the transaction to commit. The index of a value is the Raft index of its last change; 0 means
+// that the value must not exist.
 func (b *clusterBatch) readExchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
 	if key, err = b.readID(v); err != nil {
 		return "", 0, err
@@ -323,8 +324,9 @@ type orphanedGuard struct {
 	changeVector string
 }
 
-// findOrphaned returns the guards that still exist for the IDs whose documents were not found. The
-// session needs these guards to create the documents again. g may be nil.
+// findOrphaned returns the guards that still exist for the IDs whose documents were not found.
+// loaded has one entry for each element of ids. The session needs these guards to create the
+// documents again. g may be nil.
 func (g *LoadGuards) findOrphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil
@@ -338,8 +340,8 @@ func (g *LoadGuards) findOrphaned(found []render.LoadedDocument, ids []string) (
 }
 
 // writeGuardIncludes appends guards as properties of the included compare-exchange values. The key
-// is the guard prefix followed by the ID as the client spelled it, because clients look it up that
-// way.
+// is values.GuardPrefix followed by the ID as the client spelled it, because clients look the guard
+// up that way.
 func writeGuardIncludes(r *web.Response, guards []orphanedGuard) {
 	for i, g := range guards {
 		if i > 0 {

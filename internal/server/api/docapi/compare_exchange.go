@@ -180,9 +180,9 @@ func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 	return nil
 }
 
-// writeExchangeIncludes appends the compare-exchange values whose keys appear at paths in the found
-// documents. Each value is written once, as a property named by its key. objectEmpty indicates that
-// the enclosing object has no properties yet.
+// writeExchangeIncludes appends the compare-exchange values whose keys appear at paths in the
+// loaded documents. Each value is written once, as a property named by its key. objectEmpty
+// indicates that the enclosing object has no properties yet.
 //
 // A missing key is written with the index -1, so that clients need not request it again. Atomic
 // guards are omitted, because clients treat a guard among the included values as an error.
@@ -214,7 +214,7 @@ func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDoc
 	})
 }
 
-// stringsAtPaths yields the strings at paths in the found documents.
+// stringsAtPaths yields the strings at paths in the loaded documents.
 func stringsAtPaths(found []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range found {

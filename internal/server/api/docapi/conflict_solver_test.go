@@ -40,7 +40,8 @@ func awaitResolved(n *apitest.Node, id string) {
 }
 
 // The configuration applies to existing and future conflicts. They are resolved by the script of
-// their collection, or else to the latest version.
+// their collection, or else to the latest version. At the end, the test turns both off, and a new
+// conflict stays unresolved.
 func TestConflictSolver_ResolvesByScriptOrToLatest(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

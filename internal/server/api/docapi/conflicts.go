@@ -46,8 +46,8 @@ func (h *handler) getConflicts(r *web.Request) error {
 			largestEtag = v.Etag
 			count++
 			// Instead of the version's own modification time, report the time that conflict
-			// resolution compares, which is when the document's body was written. A user who
-			// resolves the conflict needs that time to compare the versions.
+			// resolution compares: the time at which the document's body was written. The user
+			// needs that time to compare the versions.
 			v.LastModified = docstore.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}

@@ -15,8 +15,8 @@ import (
 // allCounters is the pseudo counter name that selects all counters of a document.
 const allCounters = "@all_counters"
 
-// includeCounters returns a JSON object that maps the ID of each found document to its counters
-// with these names, with null for a missing counter. It returns nil if names is empty.
+// includeCounters returns a JSON object that maps the ID of each loaded document that exists to its
+// counters with these names, with null for a missing counter. It returns nil if names is empty.
 //
 // The object is built before the response, because the response's ETag must cover it: a document's
 // change vector does not change with the values of its counters.

@@ -164,7 +164,7 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 // counterList appends counters to a JSON array in the response.
 type counterList struct {
 	*web.Response
-	perReplica bool // whether to include the value of each replica
+	perReplica bool // whether to include each replica's contribution to the total value
 	nonEmpty   bool // whether the array already has an element
 }
 

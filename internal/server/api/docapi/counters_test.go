@@ -10,7 +10,9 @@ import (
 
 // Results are in the order of the operations or names in the request. A Delete has no result, and a
 // missing counter is null. A name that a GET repeats is returned once, so the names likes, "", x
-// and LIKES give one counter and two nulls.
+// and LIKES give one counter and two nulls; with full=true, that counter has CounterValues. For a
+// missing document, a GET without names returns no counters, and a POST that gets one counter
+// returns one null.
 func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -71,7 +73,8 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 	}
 }
 
-// A batch result lists each counter once, with its value after the command.
+// A batch result lists each counter once, with its value after the command. Counters that do not
+// exist then are omitted instead of being null, so only x is listed here.
 func TestBulkDocs_ChangesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -87,7 +90,7 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 }
 
 // The ETag of a response with included counters changes with their values, although the documents
-// do not change.
+// do not change. With @all_counters, a document without counters, here b, gets an empty list.
 func TestGetDocuments_IncludesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

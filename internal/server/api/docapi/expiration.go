@@ -28,8 +28,8 @@ func (h *handler) postRefreshConfiguration(r *web.Request) error {
 	return h.putSchedule(r, docstore.Refresh, "Refresh")
 }
 
-// putSchedule validates the body as a configuration of expiration or refresh, and stores it in the
-// given field of the database record.
+// putSchedule validates the body as a configuration of expiration or of refresh, and stores it in
+// the given field of the database record. schedule selects which of the two it is.
 func (h *handler) putSchedule(r *web.Request, schedule docstore.Schedule, field string) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

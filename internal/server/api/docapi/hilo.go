@@ -28,9 +28,10 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 		separator = "/"
 	}
 	lastRangeAt, _ := timestamp.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
-	// HiLoTag must be called before the range is reserved. It waits for this replica to catch up
-	// with the others, whose HiLo documents may record ranges that this replica does not know of,
-	// and that the new range must not repeat.
+	// HiLoTag must be called before the range is reserved. The HiLo documents of other replicas may
+	// record ranges that this replica does not know of, and whose IDs must not be repeated. HiLoTag
+	// therefore waits briefly for this replica to catch up. If it does not catch up, HiLoTag adds
+	// random letters to the node's tag, which makes the IDs unique.
 	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return err
@@ -54,7 +55,8 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	return nil
 }
 
-// putReturnHiLo releases the unused end of a HiLo range.
+// putReturnHiLo releases the unused end of a HiLo range. The parameter end is the highest number of
+// the range, and last is the highest number that the client has used.
 func (h *handler) putReturnHiLo(r *web.Request) error {
 	for _, name := range [...]string{"end", "last"} {
 		if r.Params.Get(name) == "" {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postNextIdentity increments an identity and returns its new value.
+// postNextIdentity increments an identity and returns its new value. An identity is a named,
+// cluster-wide counter whose values complete document IDs that end in "|".
 func (h *handler) postNextIdentity(r *web.Request) error {
 	name, err := identityName(r)
 	if err != nil {

@@ -27,8 +27,9 @@ const (
 	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
 	// Further changes go into the next message.
 	changesMessageBytes = 64 << 10
-	// previewColumnsMax is the maximum number of columns in a preview, and previewBytesMax is the
-	// maximum size of each value, which is more than a table cell can show.
+	// previewColumnsMax is the maximum number of columns in the Studio's table of documents (see
+	// getPreview). previewBytesMax is the maximum size of each value in it, which is more than a
+	// table cell can show.
 	previewColumnsMax = 128
 	previewBytesMax   = 256
 	// completionSampleSize is the number of documents that are sampled to autocomplete field names.

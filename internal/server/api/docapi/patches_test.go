@@ -209,7 +209,8 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	n.CheckStorage()
 }
 
-// The script uses the method that RavenDB documents: delete the document, and put it again.
+// The script moves a document in the way that RavenDB's documentation describes: it deletes the
+// document, and puts it again.
 func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -36,10 +36,10 @@ func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Do
 	return nil
 }
 
-// resolveIncludes loads the documents that the found documents reference at paths. It returns each
-// document once, and omits documents that are already in found. Values that are not IDs, and IDs of
-// missing documents, are skipped. A referenced document that is in conflict does not fail the
-// request: it is returned with Conflicted set and without a body.
+// resolveIncludes loads the documents that the loaded documents reference at paths. It returns each
+// document once, and omits documents that are already among the loaded ones. Values that are not
+// IDs, and IDs of missing documents, are skipped. A referenced document that is in conflict does
+// not fail the request: it is returned with Conflicted set and without a body.
 func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
 	if len(paths) == 0 {
 		return nil, nil

@@ -23,10 +23,12 @@ const (
 
 // A retry with the same write ID gets the stored response and changes nothing. The write ID "w/1"
 // is write 1 of the client w. Only a client's last write has a receipt, so write 1 is rejected
-// after write 2.
+// after write 2. A read that sends a write's header Rookery-Position as Rookery-After is served
+// once the node has that write.
 //
 // The final loop advances the clock: CleanReceipts removes no receipt within receipt.Retention, and
-// removes the receipt of w after it.
+// removes the receipt of w after it. The loop's index, 0 or 1, is the expected number of removed
+// receipts.
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -50,7 +50,8 @@ func newRevertProgress(progress history.RevertProgress) revertProgress {
 }
 
 // postRevert starts an operation that reverts a database, or some of its collections, to a point in
-// time.
+// time. The property WindowInSec sets how far before that time the scan of revisions continues.
+// That margin is needed because revisions from other nodes are not stored in time order.
 func (h *handler) postRevert(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -86,7 +87,9 @@ type removalProgress struct {
 }
 
 // postEnforceRevisions starts an operation that deletes the revisions that the configuration does
-// not retain, in all collections or in the given ones.
+// not keep, in all collections or in the given ones. In a collection without a configuration,
+// revisions that were created on request (ForceRevisionCreation) are deleted only if the property
+// IncludeForceCreated is true.
 func (h *handler) postEnforceRevisions(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 
 func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("revisionsBefore") }
 
-// includeRevisions loads the revisions to include with the found documents. The parameter
+// includeRevisions loads the revisions to include with the loaded documents. The parameter
 // "revisions" lists paths at which the documents hold change vectors; each revision referenced that
-// way is returned once. The parameter "revisionsBefore" adds the revision of each found document
+// way is returned once. The parameter "revisionsBefore" adds the revision of each loaded document
 // that was current at that date. Missing revisions are omitted.
 func includeRevisions(
 	tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, params web.Params,
@@ -49,7 +49,7 @@ func includeRevisions(
 	return append(list, dated...), err
 }
 
-// loadRevisionsAtDate returns the revision of each found document that was current at date. It
+// loadRevisionsAtDate returns the revision of each loaded document that was current at date. It
 // returns nil if date is empty.
 func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
 	if date == "" {

@@ -142,7 +142,8 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 	})
 }
 
-// writeRevisions writes the response body for found. TotalResults is omitted if total is negative.
+// writeRevisions writes a response body that lists the loaded revisions, with null for a missing
+// one. TotalResults is omitted if total is negative.
 func writeRevisions(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
 	r.Str(`{"Results":[`)
 	for i := range found {

@@ -13,6 +13,9 @@ const (
 	revisionsConfigPath = "/databases/db1/admin/revisions/config"
 )
 
+// The configuration is null at first, and storing it returns a positive RaftCommandIndex. From then
+// on, the last three versions of a document in Users are kept as revisions, and none of other
+// documents.
 func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -62,8 +65,9 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	stats.WantField(t, 3.0, "CountOfRevisionDocuments")
 }
 
-// A revision can be loaded by a date at which it was current. The bin lists the deleted documents
-// that still have revisions, until they are created again.
+// A revision can be loaded by a date at which it was current; a date before the first revision
+// gives no results. The bin lists the deleted documents that still have revisions, until they are
+// created again.
 func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -145,6 +149,9 @@ func TestBulkDocs_SavesRevisions(t *testing.T) {
 	list.WantField(t, 2.0, "TotalResults")
 }
 
+// Document b lists the change vector of one revision twice, and an invalid one, so exactly one
+// revision is included. With revisionsBefore, the revision that was current at that date is
+// included, and none for a date before the first revision.
 func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -136,6 +136,9 @@ func TestSnapshot_RejectedOnUnsupportedRoutes(t *testing.T) {
 // A batch commits only if nothing has changed in its read set: the documents, ID prefixes and
 // collections that the client declares to have read. Otherwise, the error's property Moved lists
 // everything that has changed.
+//
+// The State of a read set is "<etag>-<database ID>". A State with the database ID of another
+// replica is refused with 412, like an expired snapshot.
 func TestBulkDocs_RejectsBatchIfReadSetChanged(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

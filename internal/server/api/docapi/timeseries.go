@@ -186,7 +186,7 @@ func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.In
 	if text == "" {
 		return fallback, nil
 	}
-	// Some clients do not escape the "+" of a UTC offset.
+	// Some clients do not escape the "+" of a UTC offset in the URL, so it arrives as a space.
 	at, err := timestamp.ParseDate(strings.ReplaceAll(text, " ", "+"))
 	if err != nil {
 		return 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestChangeFeed_ListsConsumers checks that each consumer is listed with the number of tombstones
-// that it holds back and with its status.
+// TestChangeFeed_ListsConsumers checks that a change feed consumer is listed with the number of
+// tombstones that it keeps from being purged, and with the reason why it has stalled as its Status.
+// The quotes in the consumer's name check that the name is escaped in the response.
 func TestChangeFeed_ListsConsumers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

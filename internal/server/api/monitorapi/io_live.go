@@ -10,9 +10,10 @@ import (
 // buffered events, then new events as they occur. An event describes one finished disk operation,
 // such as a write or a sync.
 //
-// Each environment buffers its events in an iometrics.Recorder. The feed polls these recorders, so
-// they need no list of subscribers. If the client is too slow, a message reports how many events it
-// missed.
+// Each environment buffers its events in an iometrics.Recorder. The web.Feed that serves the
+// WebSocket polls these recorders, so they need no list of subscribers. If the client is so slow
+// that a recorder drops events before they are sent, the property Lost of the next message counts
+// them.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
 	f := ioFeed{db: r.DB, lastSent: map[*iometrics.Recorder]uint64{}}
 	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.keepAlive, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})

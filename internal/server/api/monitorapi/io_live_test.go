@@ -35,14 +35,15 @@ type liveMessage struct {
 	}
 }
 
-// liveClient reads the live I/O feed and checks that no event is missing or duplicated.
+// liveClient reads the live I/O feed and checks that no event is missing or duplicated. Events that
+// the server reports as dropped do not count as missing; the field lost sums them.
 type liveClient struct {
 	conn          *websocket.Conn
 	lastSequence  uint64
 	lost          uint64
 	journalBytes  int64 // total size of the journal writes seen
 	emptyMessages int   // consecutive messages without events
-	// type of the last running operation that a message listed
+	// type of the last unfinished disk operation that a message listed under Running
 	runningOp string
 }
 
@@ -161,8 +162,8 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=after", `{}`)
 }
 
-// TestLive_ReportsStalledOperation checks that keep-alive messages list an operation that never
-// finishes, and so produces no event.
+// TestLive_ReportsStalledDiskOperation checks that keep-alive messages list a disk operation that
+// never finishes, and so produces no event.
 func TestLive_ReportsStalledOperation(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -211,8 +212,9 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestLive_RejectsInvalidHandshakes covers requests that are not WebSocket handshakes, and
-// handshakes from a page of another origin.
+// TestLive_RejectsInvalidHandshakes covers a request that is not a WebSocket handshake, handshakes
+// from a page of another origin, a database that does not exist, a WebSocket version other than 13,
+// and a request inside a multi_get. A handshake from the server's own origin must succeed.
 func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)

@@ -24,6 +24,8 @@ func (h *handler) getIOMetrics(r *web.Request) error {
 	}
 }
 
+// writeIOMetrics appends the I/O metrics of all environments of the database as one JSON object.
+// The parameter "pageSize" limits the number of recent events that are listed for each environment.
 func (h *handler) writeIOMetrics(r *web.Request) error {
 	limit, err := r.IntParam("pageSize", iometrics.EventsMax)
 	if err != nil {
@@ -100,6 +102,7 @@ func groupByFile(events []iometrics.Event) [][]iometrics.Event {
 	return files
 }
 
+// writeIOEvents appends events as a JSON array.
 func writeIOEvents(r *web.Response, events []iometrics.Event) {
 	r.Str(`[`)
 	for i, e := range events {
@@ -109,6 +112,8 @@ func writeIOEvents(r *web.Response, events []iometrics.Event) {
 	r.Str(`]`)
 }
 
+// writeIOTotals appends a comma and the property Totals, which has the statistics of each kind of
+// disk operation since the environment was opened. Failed and Slow are numbers of operations.
 func writeIOTotals(r *web.Response, list []iometrics.Totals) {
 	r.Str(`,"Totals":[`)
 	for i, t := range list {
@@ -153,6 +158,8 @@ func writeHistogram(r *web.Response, h *iometrics.Histogram) {
 	r.Str(`]`)
 }
 
+// writeIOMinutes appends a comma and the property History, which has the statistics of each kind of
+// disk operation for each recent minute.
 func writeIOMinutes(r *web.Response, list []iometrics.Minute) {
 	r.Str(`,"History":[`)
 	for i, m := range list {
@@ -169,6 +176,8 @@ func writeIOMinutes(r *web.Response, list []iometrics.Minute) {
 	r.Str(`]`)
 }
 
+// writeIORunning appends a comma and the property Running, which lists the disk operations that
+// have started but not finished.
 func writeIORunning(r *web.Response, list []iometrics.Running) {
 	r.Str(`,"Running":[`)
 	for i, op := range list {

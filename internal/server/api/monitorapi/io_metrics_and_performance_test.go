@@ -94,8 +94,9 @@ func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	}
 }
 
-// TestPerfMetrics_CountTransactionsAndBatches checks that two puts count as two transactions and
-// two batches.
+// TestPerfMetrics_CountTransactionsAndBatches checks that two puts, one after the other, count as
+// two transactions and two batches (group commits). Each transaction writes a journal record of
+// 4096 bytes.
 func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -142,8 +143,9 @@ func TestTransactionInfo_ListsOpenTransactions(t *testing.T) {
 	}
 }
 
-// TestPerformanceHints_ReportSlowIO checks that there are no hints at first, and that a slow I/O
-// operation produces a hint and is counted in the statistics.
+// TestPerformanceHints_ReportSlowIO checks that there are no hints at first, and that a slow disk
+// operation produces a hint and is counted in the statistics. An operation is slow if it takes a
+// second or more, so the test advances the node's clock by two seconds while one is running.
 func TestPerformanceHints_ReportSlowIO(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -29,6 +29,8 @@ func (h *handler) getJobs(r *web.Request) error {
 	return nil
 }
 
+// writeJobRun appends prefix, which is literal JSON such as `,"LastRun":`, and run as a JSON
+// object. It appends null for the zero job.Run, which means that there has been no such run.
 func writeJobRun(r *web.Response, prefix string, run job.Run) {
 	r.Str(prefix)
 	if run.Start.IsZero() {

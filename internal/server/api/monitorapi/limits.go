@@ -6,9 +6,11 @@ const (
 	// message has about 350 KB.
 	ioFeedEventsMax = 2048
 
-	// watchedRequestsMax is the number of requests buffered for traffic watchers.
-	// watchedTextBytesMax is the length at which their URLs and queries are truncated.
-	// watchedBatchMax is the maximum number of requests or log lines in one message.
+	// These limits apply to the WebSockets on which clients watch the node's HTTP requests
+	// (getTrafficWatch) or its log (getLogWatch). watchedRequestsMax is the number of finished
+	// requests that are buffered for such clients. watchedTextBytesMax is the length at which the
+	// URL and the RQL text of a buffered request are truncated. watchedBatchMax is the maximum
+	// number of requests or log lines in one WebSocket message.
 	watchedRequestsMax  = 4096
 	watchedTextBytesMax = 2048
 	watchedBatchMax     = 512

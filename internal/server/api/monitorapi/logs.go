@@ -10,12 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
-// logConfiguration is the log configuration that clients read and write. A mode is the protocol's
-// name for a log level (see logbuffer.Modes). CurrentMode is the mode in effect, and Mode is the
-// mode from the settings, which applies again after a restart.
+// logConfiguration is the log configuration that clients read and write, in the format of RavenDB's
+// API. A mode is that API's name for a log level (see logbuffer.Modes). CurrentMode is the mode in
+// effect, and Mode is the mode from the settings, which applies again after a restart.
 //
-// Logs go to standard error, so their retention is up to the program that collects them. The
-// retention properties are stored and returned, but have no effect.
+// Logs go to standard error, so Path is always empty, and their retention is up to the program that
+// collects them. RetentionTime, RetentionSize and Compress are stored and returned, but have no
+// effect.
 type logConfiguration struct {
 	CurrentMode   string
 	Mode          string
@@ -83,10 +84,13 @@ type logLine struct {
 }
 
 // getLogWatch streams log lines over a WebSocket, starting with the buffered lines. It sends all
-// lines of level Info and above, even if the log mode keeps them from standard error.
+// lines of level Info and above, even the lines that the current log mode does not write to
+// standard error.
 func (h *handler) getLogWatch(r *web.Request) error {
-	// Start at the oldest buffered line. The number of lines lost since the start is the sequence
-	// number of the line before it.
+	// Start at the oldest buffered line. With a limit of 0, Since returns only the number of lines
+	// that the buffer has dropped so far. Lines are numbered from 1, so that is also the sequence
+	// number of the last dropped line. Treating that line as sent prevents the first message from
+	// reporting the dropped lines as lost.
 	_, lastSent := h.logs.Lines().Since(0, 0, nil)
 	var list []logbuffer.Line
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {

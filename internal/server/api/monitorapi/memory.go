@@ -18,6 +18,8 @@ type memoryPart struct {
 	inMemory bool
 }
 
+// memoryParts returns the breakdown of m. Each row has the part's name in responses, its size, and
+// whether it counts toward resident memory.
 func memoryParts(m memory.Report) []memoryPart {
 	return []memoryPart{
 		{"HeapInUse", m.HeapInUseBytes, true},
@@ -69,8 +71,10 @@ func (h *handler) getMemoryStats(r *web.Request) error {
 	return nil
 }
 
-// writeMemoryStatus appends the memory limit and how close the process is to it. Changes lists the
-// recent changes of Severity, and TimesGivenBack counts how often memory was released after a peak.
+// writeMemoryStatus appends the limits of memory and address space, and how close the process is to
+// them. Severity is the level of memory pressure, which is raised when Available falls below
+// LowLimit, and Changes lists its recent changes. TimesGivenBack counts how often unused memory was
+// returned to the operating system after a peak.
 func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, space memory.AddressSpace) {
 	r.IntField(`,"Limit":{"Bytes":`, limit.Bytes)
 	r.Str(`,"Source":`)
@@ -97,8 +101,9 @@ func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, spa
 	r.Str(`}`)
 }
 
-// writeDatabaseMemory sorts list by name and appends it. PagesHeld and PagesUnflushed are sizes in
-// bytes, not numbers of pages.
+// writeDatabaseMemory sorts list by name and appends it. PagesHeld is the size of all page versions
+// that a database has in memory, and PagesUnflushed is the size of the newest versions that are not
+// yet in the data file. Both are in bytes, not numbers of pages.
 func writeDatabaseMemory(r *web.Response, list []monitor.DatabaseMemory) {
 	slices.SortFunc(list, func(a, b monitor.DatabaseMemory) int { return cmp.Compare(a.Name, b.Name) })
 	r.Str(`,"Databases":[`)

@@ -12,6 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// The node has no server.Options.Machine, so it uses the memory profile of a large machine, which
+// limits a group commit to 16 MiB (Profile.Batch). It does not monitor memory either, so Severity
+// never changes.
 func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -44,6 +47,8 @@ func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	}
 }
 
+// A server samples its process only if server.Options.Machine is set. It takes the first sample
+// when it starts.
 func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -53,7 +58,8 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	machine := memory.Detect(os.DirFS("/"))
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
 	resp := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
-	resp.WantField(t, nil, "Results", 0, "Process") // CPU usage is relative to the previous sample, and there is none
+	// CPU usage is relative to the previous sample, and there is none
+	resp.WantField(t, nil, "Results", 0, "Process")
 	heap, _ := resp.Get(t, "Results", 0, "Heap").(float64)
 	goroutines, _ := resp.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {

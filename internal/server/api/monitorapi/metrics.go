@@ -57,6 +57,9 @@ type memoryPartMetrics struct {
 	Bytes int64
 }
 
+// requestMetrics describes the HTTP requests of the node. Running counts the requests in progress,
+// and Total the requests that have finished since the node started. A request has failed if its
+// response had a 5xx status or was aborted. ReceivedPerSecond and SentPerSecond count body bytes.
 type requestMetrics struct {
 	Running                          int64
 	Total                            uint64
@@ -69,6 +72,8 @@ type requestMetrics struct {
 	P50, P95, P99 float64
 }
 
+// ioMetricsSummary holds the rates of one kind of disk operation, summed over all open databases.
+// Type is the name of the iometrics.Kind.
 type ioMetricsSummary struct {
 	Type                      string
 	PerSecond, BytesPerSecond float64
@@ -85,12 +90,16 @@ type databaseMetrics struct {
 	Queries      int // number of running queries
 
 	LastProvenRestore *time.Time // when a restore drill last passed
-	// age of the oldest write that is not yet backed up; nil without a continuous backup
+	// age of the oldest write that is not yet backed up, in seconds; nil without a continuous
+	// backup, or if this node cannot read the status of the backup tasks
 	UnprotectedSec *float64
 }
 
-// metricsCache holds the latest sample of nodeMetrics. All clients share it, so the cost of
-// sampling does not grow with the number of watchers.
+// metricsCache holds the latest sample of nodeMetrics, encoded as JSON. All clients share it, so
+// the cost of sampling does not grow with the number of clients.
+//
+// prevRequests, prevCPU and prevIO are the cumulative counters as they were at that sample. The
+// next sample subtracts them from the current counters to compute its rates.
 type metricsCache struct {
 	mu           sync.Mutex // guards the fields below, and is held while a sample is taken
 	sampledAt    time.Time
@@ -122,7 +131,8 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 }
 
 // readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
-// the cached sample is older than the feeds' batch interval. The caller must not modify text.
+// the cached sample is older than web.FeedTiming.BatchInterval, the time between two messages on a
+// WebSocket. The caller must not modify text.
 func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 	cache := &h.metrics
 	cache.mu.Lock()

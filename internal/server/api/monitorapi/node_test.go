@@ -107,6 +107,8 @@ func TestMetrics_ReportNodeActivity(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/admin/stats", "").WantField(t, "db1", "Databases", 0, "Name")
 }
 
+// StartBlockedQuery leaves an auto-index paused and stale, with one of two users indexed. The live
+// statistics must show that state, and then show the index catching up after indexing is resumed.
 func TestLiveStats_FollowIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -158,8 +160,10 @@ func TestSettings_ReportSource(t *testing.T) {
 	}
 }
 
-// Settings that a database overrides take effect the next time that it is loaded. An override that
-// cannot apply to a database, here DataDir, is accepted and listed as well.
+// Settings that a database overrides take effect the next time that it is loaded. The test lowers
+// the limit on script steps to 10, so a script with 20 loop iterations still succeeds before the
+// reload, and fails after it. An override that cannot apply to a database, here DataDir, is
+// accepted and listed as well.
 func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -49,7 +49,8 @@ func (h *handler) getPerfMetrics(r *web.Request) error {
 	return nil
 }
 
-// writeBatchRun opens a JSON object that describes a batch. The caller must close it.
+// writeBatchRun opens a JSON object that describes a batch. The caller must close it. Refused is
+// the number of the batch's commands that failed.
 func writeBatchRun(r *web.Response, run database.BatchRun) {
 	writeTime(r, `{"Start":`, run.Start)
 	writeDuration(r, `,"Duration":`, run.Duration)
@@ -59,8 +60,9 @@ func writeBatchRun(r *web.Response, run database.BatchRun) {
 }
 
 // getTransactionInfo lists the open transactions in the environments of a database. The property
-// Readers lists the long-lived snapshots: leased ones, and the snapshots of requests with slow
-// clients.
+// Readers lists the long-lived snapshots: snapshots that a client keeps open for several requests
+// (database.Lease), and snapshots of requests whose clients are slow. HeldBytes is the size of the
+// journal records that must stay on disk until a snapshot is closed.
 func (h *handler) getTransactionInfo(r *web.Request) error {
 	r.Str(`{"Environments":[`)
 	for i, env := range r.DB.Environments() {

@@ -34,7 +34,8 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	// ForDatabase leaves out invalid overrides. The loop below reports them as having no effect.
+	// ForDatabase skips an override if its value is invalid, its key is unknown, or a database
+	// cannot override that setting. The loop below reports such overrides as having no effect.
 	c, _ := h.server.Config().ForDatabase(record.Settings)
 	list := effectiveSettings(c)
 	for key, value := range record.Settings {
@@ -56,6 +57,7 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 	return r.JSON(struct{ Settings []effectiveSetting }{list})
 }
 
+// sourceRecord is the effectiveSetting.Source of a value that comes from the database record.
 const sourceRecord = "DatabaseRecord"
 
 func effectiveSettings(c config.Config) []effectiveSetting {

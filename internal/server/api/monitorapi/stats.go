@@ -40,7 +40,8 @@ func (h *handler) getDetailedStats(r *web.Request) error {
 }
 
 // writeStats appends the database statistics as a JSON object, without the closing brace, and
-// returns them. Features that this version does not have are reported as 0.
+// returns them. The object has the properties that RavenDB's clients expect. A property for
+// something that Rookery does not have, such as TempBuffersSizeOnDisk, is reported as 0.
 //
 // CountOfDocumentsConflicts is the number of documents in conflict, and CountOfConflicts is the
 // number of their conflicting versions.

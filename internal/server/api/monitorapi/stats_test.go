@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// Collection names are case-insensitive, so u1 and u2 are both in Users. The document x has no
+// collection, and is counted under "@empty". The three puts and the delete bring the etag of node A
+// to 4, which the database's change vector shows.
 func TestStats_CountDocumentsAndCollections(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -16,12 +16,13 @@ type environmentReport struct {
 	Report storageReport
 }
 
-// storageReport is the JSON form of a storage.Report. A structure is a tree, or the set of sections
-// that holds the rows of a table.
+// storageReport is the JSON form of a storage.Report. A structure is a B+tree, or the set of
+// sections that holds the rows of a table. A section is a run of consecutive pages (see package
+// section).
 type storageReport struct {
 	DataFile   dataFileReport
 	Journals   []fileReport
-	TempFiles  []fileReport // images of encrypted pages that are being written to the data file
+	TempFiles  []fileReport // the image files, whose copies of encrypted pages repair torn writes to the data file
 	Structures []structureReport
 	// TotalBytes is the combined length of all files, and HeaderBytes is the length of the two
 	// header files. UnflushedBytes is the memory used by pages that are not yet in the data file.
@@ -33,9 +34,10 @@ type dataFileReport struct {
 	UsedSpaceInBytes         int64 // pages of structures, bitmap pages and reserved pages
 	FreeSpaceInBytes         int64 // freed pages that will be reused
 	PreallocatedSpaceInBytes int64 // pages that have never been used
-	BeyondFileInBytes        int64 // part of the used space that is only in memory and journals so far
-	BitmapBytes              int64 // part of the used space that holds the free space bitmap
-	ReservedBytes            int64 // part of the used space that precedes the first usable page
+	// used pages past the end of the file; 0 unless a full disk keeps recovered pages in memory
+	BeyondFileInBytes int64
+	BitmapBytes       int64 // part of the used space that holds the free space bitmap
+	ReservedBytes     int64 // part of the used space that precedes the first usable page
 }
 
 type fileReport struct {
@@ -50,7 +52,8 @@ type structureReport struct {
 	BranchPages, LeafPages, SectionPages, OverflowPages uint64
 	PageCount                                           uint64
 	AllocatedSpaceInBytes                               int64
-	// This field and the following ones are set only if details were requested.
+	// This field and the following ones are set only if the request has the parameter details=true.
+	// Density is UsedSpaceInBytes divided by AllocatedSpaceInBytes.
 	UsedSpaceInBytes *int64      `json:",omitempty"`
 	Density          *float64    `json:",omitempty"`
 	Rows             *rowsReport `json:",omitempty"`
@@ -63,7 +66,8 @@ type rowsReport struct {
 }
 
 // getStorageReport reports what uses the disk space of a database. It covers all storage
-// environments, or only the environments that match the parameter "name".
+// environments, or only the environments that match the parameter "name". With details=true, it
+// reads all pages to measure how full they are.
 func (h *handler) getStorageReport(r *web.Request) error {
 	details, err := r.BoolParam("details")
 	if err != nil {

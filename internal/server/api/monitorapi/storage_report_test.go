@@ -9,6 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The used, free and preallocated space in the report must add up to the size of the data file. The
+// documents range from a few bytes to more than two pages. "documents.etag" is the name of one of
+// the structures: the tree that orders the documents by etag.
 func TestStorageReport_AccountsForDataFile(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

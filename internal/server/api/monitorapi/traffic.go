@@ -29,7 +29,8 @@ type Traffic struct {
 	perSecond requestHistory
 }
 
-// requestTotals holds the cumulative statistics of finished requests.
+// requestTotals holds the cumulative statistics of finished requests. The fields duration and
+// histogram hold their latencies, and leave out WebSockets.
 type requestTotals struct {
 	count, failed  uint64 // failed counts 5xx and aborted responses
 	received, sent int64  // body bytes

@@ -24,8 +24,11 @@ type requestSum struct {
 	duration              time.Duration
 }
 
-// requestHistory holds the sums of the most recent seconds in which requests finished. It is not
-// safe for concurrent use; Traffic.mu guards it.
+// requestHistory holds the sums of the most recent seconds in which requests finished. Requests are
+// added to the sums of currentSecond, a Unix time. When another second starts, those sums move to
+// past, which drops its oldest sums when it is full.
+//
+// A requestHistory is not safe for concurrent use; Traffic.mu guards it.
 type requestHistory struct {
 	second       int64
 	current      []requestSum         // sums of the current second
@@ -67,8 +70,9 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	}
 }
 
-// sums returns all retained sums, oldest first. completeFrom is the first second from which no sums
-// have been dropped, or 0 if none have been dropped at all.
+// sums returns all sums that the history still has, oldest first. If it has dropped sums,
+// completeFrom is a Unix time such that list has all sums of that second and of every later second.
+// Otherwise completeFrom is 0.
 func (h *requestHistory) sums() (list []requestSum, completeFrom int64) {
 	list, lost := h.past.Since(0, requestSumsMax, nil)
 	if lost > 0 {
@@ -102,11 +106,13 @@ type requestSumResponse struct {
 }
 
 // getTrafficHistory returns the number of requests that finished in each of the most recent
-// seconds. The parameter "resourceName" restricts the result to one database.
+// seconds. The parameter "seconds" specifies how far to go back, and the parameter "resourceName"
+// restricts the result to one database.
 //
-// From is later than requested if the server started later, or if older sums have been dropped.
-// LastRequestId is the ID of the last request that was counted, so a client that also watches the
-// traffic can avoid counting a request twice.
+// In the response, From is the first second that is covered. It is later than requested if the
+// server started later, or if older sums have been dropped. LastRequestId is the ID of the last
+// request that was counted, so a client that also watches the traffic (getTrafficWatch) can avoid
+// counting a request twice.
 func (h *handler) getTrafficHistory(r *web.Request) error {
 	seconds, err := r.IntParam("seconds", requestHistorySeconds)
 	if err != nil {

@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The helper add takes a second, and the status of each request that ends in it. The loop creates
-// three sums per second, so the history retains requestSumsMax/3 whole seconds before the current
-// one, and a part of the second before those. That partial second must not be reported as complete.
+// add(second, statuses...) records one request for each status, all ending at the Unix time second.
+// The loop creates three sums per second, one for each status, so the history keeps
+// requestSumsMax/3 whole seconds before the current one, and a part of the second before those.
+// That partial second must not be reported as complete.
 func TestRequestHistory_ReportsDroppedSums(t *testing.T) {
 	t.Parallel()
 	h := newRequestHistory()

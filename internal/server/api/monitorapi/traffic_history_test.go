@@ -55,8 +55,8 @@ func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/admin/traffic-history?seconds=many", "")
 }
 
-// A server samples the deliveries and lag of its subscriptions only if server.Options.Machine is
-// set. It is not set here, so the history is empty.
+// A server samples the activity of its databases only if server.Options.Machine is set. It is not
+// set here, so the history of db1 is empty.
 func TestStatsHistory_OfDatabaseSucceedsWithoutSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

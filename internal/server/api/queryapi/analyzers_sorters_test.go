@@ -66,6 +66,9 @@ func TestSorters_OrderResultsAndRejectInvalidCode(t *testing.T) {
 		`{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
 }
 
+// The analyzer "Folded" is first defined as a C# class that converts words to lower case and
+// removes their accents, so a search for "ZOE" finds both "Zoë" and "Zoe". The recipe that replaces
+// it keeps the accents, so the same search then finds only "Zoe".
 func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

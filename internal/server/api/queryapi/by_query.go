@@ -12,7 +12,8 @@ import (
 )
 
 // byQueryResult is the result of a completed patch or delete by query. Total is the number of
-// documents processed. Details is filled only if the request sets the parameter "details".
+// documents processed. Details is filled only if the request sets the parameter "details". Hints
+// points out names of collections and fields in the query that are probably misspelled.
 // ShouldPersist is always false; it exists because RavenDB's result has that property.
 type byQueryResult struct {
 	Total         int64
@@ -62,7 +63,8 @@ func (h *handler) patchByQuery(r *web.Request) error {
 }
 
 // dryRunPatchByQuery is a dry run of patchByQuery. It returns the number of documents that would be
-// patched, and the effect of the script on one of them.
+// patched, and the effect of the script on one document: the document in the parameter "id", or by
+// default the first match of the query.
 func (h *handler) dryRunPatchByQuery(r *web.Request) error {
 	update, err := h.readUpdate(r)
 	if err != nil {
@@ -104,9 +106,9 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 	return h.startByQuery(r, change, "DeleteByQuery")
 }
 
-// startByQuery starts the operation that runs change. It first sets the fields of change from the
-// URL parameters that patches and deletes by query share. kind is the kind under which the
-// operation is listed.
+// startByQuery starts a background operation that runs the given executor.Change, which is a patch
+// or a delete by query. It first configures the Change from the URL parameters that both have in
+// common. kind is the kind under which the operation is listed.
 func (h *handler) startByQuery(r *web.Request, change *executor.Change, kind string) (err error) {
 	if change.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err

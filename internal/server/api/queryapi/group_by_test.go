@@ -9,6 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The helper wantResults takes a query, the name of the auto-index that must serve it, and the
+// expected results in order. The expected results are written without @metadata, which is the same
+// in all of them; the helper inserts it before each closing brace.
 func TestQueries_GroupByCreatesMapReduceAutoIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

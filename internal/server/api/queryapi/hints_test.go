@@ -23,6 +23,8 @@ func decodeHints(t testing.TB, body string) []schema.Hint {
 	return got.Hints
 }
 
+// runQuery runs a query in db1, waiting for its index to be up to date, and requires status 200.
+// headers holds the names and values of request headers, in alternation.
 func runQuery(n *apitest.Node, text string, headers ...string) apitest.Response {
 	return n.Want(http.StatusOK, "POST", apitest.QueriesPath, fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, text), headers...)
 }
@@ -88,8 +90,9 @@ func TestHints_SuggestCorrections(t *testing.T) {
 	n.Do("POST", apitest.QueriesPath, `{"Query":"from index 'Shops/ByCity' where city = 1"}`).WantError(t, "InvalidQueryException", "did you mean City?")
 }
 
-// Hints appear and disappear as documents change. The server repeats the work for a hint at most
-// once per second, so the test advances the clock where it needs a fresh hint.
+// Hints appear and disappear as documents change. To keep repeated queries cheap, the server
+// remembers what it has found out about a name, and computes a suggestion for it or checks it again
+// at most once per second. The test therefore advances the clock where it needs a fresh hint.
 func TestHints_TrackDocumentChanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)

@@ -17,7 +17,8 @@ import (
 // exceeded. Other queries are served in the meantime.
 func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	tiertest.Medium(t)
-	// Not parallel: it loads all cores and measures response times.
+	// Not parallel: the test loads all cores, and requires that enough other queries finish while
+	// the hostile ones run.
 	n := apitest.Start(t)
 	storeWordDocuments(t, n)
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`)
@@ -67,6 +68,8 @@ func storeWordDocuments(t *testing.T, n *apitest.Node) {
 	}
 }
 
+// hostileQuery is one test case. params holds its query parameters, and start is the number of
+// results to skip.
 type hostileQuery struct {
 	name, text string
 	params     map[string]any

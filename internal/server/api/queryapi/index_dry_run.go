@@ -78,7 +78,8 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 }
 
 // writeDryRun appends the results of the maps and the reduce as a JSON object, without the closing
-// brace.
+// brace. EndedBy is "Done" if the whole sample was mapped, or else names the limit that stopped the
+// mapping. AllReduceResults is false if the list of reduce results was truncated.
 func writeDryRun(r *web.Request, dryRun *index.DryRun) error {
 	r.IntField(`{"Documents":`, int64(dryRun.Documents))
 	r.Str(`,"EndedBy":`)
@@ -119,8 +120,8 @@ func writeRawArray(r *web.Response, texts [][]byte) {
 	r.Str(`]`)
 }
 
-// queryDryRun runs the query of a dryRunRequest against the temporary index, and appends its
-// result.
+// writeDryRunQueryResult runs q, the query of a dryRunRequest, against the temporary index, and
+// appends its result.
 func (h *handler) queryDryRun(r *web.Request, dryRun *index.DryRun, q *executor.Query) error {
 	start := h.now()
 	q.Source.Index = executor.BorrowIndexSnapshot(dryRun.Snapshot)

@@ -10,7 +10,7 @@ import (
 
 // A query on an index of counters or time series returns the index entries, because an entry does
 // not correspond to a document. A patch by query on such an index still changes the documents that
-// own the counters or time series.
+// own the counters or time series. It patches cats/1 only once, although two of its counters match.
 func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

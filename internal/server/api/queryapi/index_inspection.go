@@ -145,6 +145,7 @@ func (h *handler) getIndexErrors(r *web.Request) error {
 	return nil
 }
 
+// writeFailures appends a list of indexing errors as a JSON array.
 func writeFailures(r *web.Response, list []index.Failure) {
 	r.Str(`[`)
 	for i, f := range list {
@@ -209,8 +210,8 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 	return nil
 }
 
-// isArraySuffix ends the name of a pseudo-field that clients know: "X_IsArray" has the term "true"
-// if field X contains arrays.
+// isArraySuffix ends the name of a pseudo-field whose terms RavenDB's clients may request:
+// "X_IsArray" has the term "true" if field X contains arrays.
 const isArraySuffix = "_IsArray"
 
 // writeTerms appends at most limit terms of field, separated by commas. It starts after the term in

@@ -20,11 +20,13 @@ type indexPerformance struct {
 // batchPerformance holds the statistics of one indexing batch, or of several small batches
 // combined. It is the JSON form of index.BatchStats.
 //
-// ID is its sequence number in the index's history, and Batches is the number of batches combined.
-// InputCount counts the items passed to the maps, OutputCount the entries that the maps produced,
-// RemovedCount the deleted items whose entries were removed, and ChangedResults the reduce results
-// that changed. Size is the memory of the buffered entries in bytes. EndedBy is the reason why the
-// batch ended (index.EndReason).
+// ID is the sequence number of these statistics in the index's history, and Batches is the number
+// of batches combined. An item is a document or, if the index maps document extensions, one of
+// those, such as a counter. InputCount counts the items passed to the maps, OutputCount the index
+// entries that the maps produced, RemovedCount the deleted items whose entries were removed, and
+// ChangedResults the reduce results that changed. FailedCount counts both the items whose map
+// failed and the groups whose reduce or output document failed. Size is the memory of the buffered
+// index entries in bytes. EndedBy is the reason why the batch ended (index.EndReason).
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -45,8 +47,8 @@ type stepPerformance struct {
 	Operations   []stepPerformance
 }
 
-// readIndexPerformance returns at most limit entries of an index's batch history, starting after
-// the entry with sequence number after.
+// readIndexPerformance returns the statistics from an index's batch history whose sequence numbers
+// are greater than afterID, oldest first, and at most limit of them.
 func readIndexPerformance(idx index.Listed, after uint64, limit int) indexPerformance {
 	list, lost := idx.Batches(after, limit, nil)
 	perf := indexPerformance{Name: idx.Definition().Name, Lost: lost, Performance: []batchPerformance{}}

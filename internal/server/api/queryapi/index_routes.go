@@ -6,6 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
+// indexRoutes returns the routes that define, control and inspect indexes. A "!" after the name of
+// a parameter marks it as required (see openapi.Param).
 func (h *handler) indexRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of an index, in any case"}
 	optionalName := openapi.Param{"name", "string", "index name (default: all)"}

@@ -129,6 +129,8 @@ func TestIndexes_ChangeStatePriorityAndLockMode(t *testing.T) {
 		WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Type")
 }
 
+// The new definition computes the field Double as age * 3 instead of age * 2. The ages are 0 and 1,
+// so the second term of that field must become "3".
 func TestIndexes_ChangedDefinitionReplacesOldIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -143,6 +145,10 @@ func TestIndexes_ChangedDefinitionReplacesOldIndex(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=Double", "").WantField(t, "3", "Terms", 1)
 }
 
+// With waitForIndexesTimeout, a bulk_docs request responds only when the indexes have processed its
+// writes, so a query right after it is not stale. The loop alternates between naming no index and
+// naming one. The test then pauses indexing, so that a wait of 1 ms times out; waitForIndexThrow
+// decides whether that is an error.
 func TestIndexes_BulkDocsRequestWaitsForIndexing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

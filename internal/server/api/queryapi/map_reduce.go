@@ -53,12 +53,12 @@ func (h *handler) getMapReduce(r *web.Request) error {
 }
 
 // findTreePaths returns the paths in the reduce trees that the parameter "docId" or "key" selects.
-// Without either, it returns the first results.
+// Without either, it returns the keys and results of the first groups, with no tree nodes.
 //
-// "key" is the group key of one result, and selects only the root of its tree. A tree node consists
-// of items, each of which is a map result or the partial result of a child node. To descend, the
-// client passes the Number property of an item from an earlier response as the parameter "through";
-// the path then leads through that item.
+// "key" is the group key of one result as a JSON array, such as ["London"]. By itself, it selects
+// only the root of that result's tree. A tree node consists of items, each of which is a map result
+// or the partial result of a child node. To descend, the client passes the Number property of an
+// item from an earlier response as the parameter "through"; the path then leads through that item.
 func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePath, error) {
 	if id := r.Params.Get("docId"); id != "" {
 		return inspector.PathsFromDocument(string(docstore.Folded(id)))
@@ -113,6 +113,12 @@ func restoreCasing(tx storage.Tx, store *docstore.Store, paths []reduce.TreePath
 	return nil
 }
 
+// writeTreePath appends path as a JSON object. In the response, a map result is called a row: Row
+// is the map result of the requested document, and Rows is the number of map results under an item.
+//
+// Nodes lists the tree nodes from the root down. A node of Level 0 holds map results. Chosen is the
+// position in Items of the item through which the path continues, or -1 if it ends at this node.
+// Size is the length of an item's value in bytes, even if the value is too long to be shown.
 func writeTreePath(r *web.Response, path *reduce.TreePath) {
 	r.Str(`{"Key":`)
 	r.Raw(path.Key)

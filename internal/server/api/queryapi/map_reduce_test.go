@@ -8,6 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The index Names counts users by name, in the field n. In a response, Result is the reduce result
+// of a group, Row is the map result of the requested document, and Nodes is the path through the
+// group's reduce tree. The comment on findTreePaths explains the parameters docId, key and through.
 func TestMapReduce_ReturnsReduceTreePaths(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

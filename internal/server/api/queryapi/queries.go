@@ -102,13 +102,17 @@ func querySource(r *web.Request) executor.Source {
 	return executor.Source{DB: r.DB, View: r.View, Past: r.SnapshotToken != "", Index: r.QueryIndex}
 }
 
-// PlanQuery parses a query and plans its execution.
+// PlanQuery parses a query and plans its execution. It also stores the query text in r, where
+// clients that watch the node's requests can see it.
 func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
 	r.QueryText = req.Text
 	return env.Executor.Query(querySource(r), req)
 }
 
 // withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
+// While fn runs, r.RunningQuery identifies the query, and r.Reread can read a large document again
+// from the query's snapshot (see web.Response.AppendRow).
+//
 // Killing the query interrupts a write that is blocked on the client; withQueryView then allows
 // writes again, so that the error can be sent.
 func withQueryView(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
@@ -252,6 +256,10 @@ func writeExplanation(r *web.Request, q *executor.Query) error {
 
 // writeQueryResult appends a query result as a JSON object, without the closing brace. The results
 // come first, so that they can be streamed; the totals and includes follow.
+//
+// start is the time at which the query started. DurationInMs is measured from it, and it is
+// reported as LastQueryTime. If result has no indexing time, as for a query that needs no index,
+// both IndexTimestamp and LastQueryTime are the zero time.
 func (h *handler) writeQueryResult(r *web.Request, tx *storage.ReadTx, result *query.Result, metadataOnly bool, start time.Time) error {
 	r.Str(`{"Results":[`)
 	if err := writeRows(r.Response, result, metadataOnly); err != nil {
@@ -302,7 +310,9 @@ func writeIndexTime(r *web.Response, t time.Time) {
 // fills.
 func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
 	isFirst := true
-	var row query.Row // reused, because a Row is large and AppendRow takes its address
+	// One variable serves all rows. AppendRow takes its address, so a variable declared in the loop
+	// could cost a large heap allocation for each row.
+	var row query.Row
 	for next, err := range result.Rows() {
 		if err != nil {
 			return err

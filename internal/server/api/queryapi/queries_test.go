@@ -28,7 +28,7 @@ func TestQueries_CreateAutoIndexes(t *testing.T) {
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where Tags = 'b' and Size > 10"}`).WantField(t, "Auto/Shops/ByCityAndSizeAndTags", "IndexName")
 	n.Want(http.StatusOK, "GET", "/databases/db1/admin/record", "").WantField(t, "Auto/Shops/ByCityAndSize", "AutoIndexes", "Auto/Shops/ByCityAndSize", "Name")
 
-	// The response is cached until a document changes.
+	// A client's cached response stays valid (304) until a document changes.
 	const cachedQuery = `{"Query":"from Shops where Size > 10","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:00:15"}`
 	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, cachedQuery).Header.Get("ETag")
 	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, cachedQuery, "If-None-Match", etag)
@@ -189,6 +189,8 @@ func TestQueries_LeasedSnapshotIgnoresLaterWrites(t *testing.T) {
 
 // TestQueries_EtagIsStableWithoutWrites checks that the result etag stays the same even if the
 // index commits something other than entries, such as its progress or the clearing of its errors.
+// The map throws for the document of size 20, so that there is an error to clear. Writing the
+// document of size 5 again must change the etag, which must then stay the same again.
 func TestQueries_EtagIsStableWithoutWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

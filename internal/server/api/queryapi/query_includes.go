@@ -8,7 +8,8 @@ import (
 )
 
 // writeIncludes appends everything that a query includes, as JSON properties. The first is
-// Includes, with no comma before it. The caller must have read all results of the query.
+// Includes, with no comma before it. The caller must have read all results of the query, because
+// the results determine what is included.
 func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	related, err := result.IncludedDocuments()
 	if err != nil {

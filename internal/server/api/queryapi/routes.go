@@ -89,6 +89,11 @@ func (h *handler) diagnosticRoutes() []web.Route {
 	})
 }
 
+// queryRoutes returns the routes that run queries, stream their results, and patch or delete by
+// query. A "!" after the name of a parameter marks it as required (see openapi.Param).
+//
+// Two routes share the four parameters in byQueryParams. The slice expression [:4:4] limits the
+// capacity, so that appending a parameter for one of these routes makes a copy.
 func (h *handler) queryRoutes() []web.Route {
 	queryParam := openapi.Param{"query!", "string", "the query"}
 	parametersParam := openapi.Param{"parameters", "string", "query parameters as a JSON object"}

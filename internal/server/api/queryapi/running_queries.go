@@ -38,7 +38,8 @@ func (h *handler) getLiveRunningQueries(r *web.Request) error {
 	return h.env.ServeFeed(r, &feed)
 }
 
-// killQuery kills a running query.
+// killQuery kills the running query whose QueryId is in the parameter "id". If the parameter
+// "indexName" is set, killQuery fails unless the query uses that index.
 func (h *handler) killQuery(r *web.Request) error {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseInt(text, 10, 64)

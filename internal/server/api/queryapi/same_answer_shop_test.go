@@ -100,6 +100,7 @@ type shopDatabase struct {
 	model shoptest.Shop
 }
 
+// createShopDatabase creates an empty database on n, and returns it with an empty model.
 func createShop(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
 	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
@@ -144,7 +145,8 @@ func (s *shopDatabase) putIndex(t rapid.TB, d shoptest.Definition) {
 	s.mustRequest(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
 }
 
-// runQuery runs q against the database and returns its results.
+// runQuery runs q against the database and returns its results. A negative q.Size means no limit on
+// the number of results.
 func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 	t.Helper()
 	size := q.Size

@@ -14,9 +14,10 @@ import (
 )
 
 // A stream returns any number of documents from one snapshot, in bounded memory: the handlers call
-// web.Response.FlushIfFull after each result. The snapshot stays open while the client reads, so a
-// flush disconnects a client that has stopped reading, or that is too slow while other requests
-// need the memory.
+// web.Response.FlushIfFull after each result. The snapshot stays open for as long as the client
+// reads, and an open snapshot keeps old pages in memory and journals on disk. A flush therefore
+// disconnects a client that has stopped reading, or that is too slow while other requests need the
+// memory.
 
 // streamFormat is the output format of a stream.
 type streamFormat uint8

@@ -13,8 +13,11 @@ import (
 //
 // forEach may be called twice. The header precedes the rows, but the columns are not known until
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
-// the number of rows. If the "field" parameters name the columns, the first pass only examines
-// their values, and output for a spreadsheet needs no first pass at all.
+// the number of rows. Of the metadata, only @id and @collection become columns.
+//
+// If the "field" parameters name the columns, the first pass only examines the values in them, to
+// decide which strings need quotes. If the columns are named and the output is for a spreadsheet,
+// there is no first pass.
 func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) error {
 	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {

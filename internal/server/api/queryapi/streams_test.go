@@ -15,8 +15,9 @@ import (
 
 const streamsPath = "/databases/db1/streams"
 
-// lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
-// in the property with that name.
+// lineIDs returns the document IDs in a JSON Lines response. If wrapperProperty is empty, each line
+// is a document. Otherwise each line is an object that has the document in the property with that
+// name.
 func lineIDs(t *testing.T, resp apitest.Response, item string) (ids []string) {
 	t.Helper()
 	for line := range strings.Lines(resp.Body) {

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// CompareExchange appends a compare-exchange value. A nil Value means that the key does not exist.
-// clusterTxID is the result of ClusterTransactionID.
+// CompareExchange appends a compare-exchange value. Its property Index is the Raft log index of its
+// last write. If value.Value is nil, the key does not exist, and Index is -1. clusterTxID is the
+// result of ClusterTransactionID.
 func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID string) {
 	r.Str(`{"Key":`)
 	r.Quote(value.Key)

@@ -16,9 +16,13 @@ var (
 	}
 )
 
-// ReadSpreadsheetOptions reads the options for writing CSV for a spreadsheet. It returns nil if the
-// request does not ask for the spreadsheet form. isCSV is true if the requested format is CSV;
-// asking for the spreadsheet form of any other format is an error.
+// ReadSpreadsheetOptions reads the options for writing CSV for a spreadsheet. CSV has two forms:
+// the default form can be imported again without loss, and the spreadsheet form is written so that
+// a program such as Excel does not turn text into a formula, number or date.
+//
+// ReadSpreadsheetOptions returns nil if the request does not ask for the spreadsheet form. isCSV is
+// true if the requested format is CSV; asking for the spreadsheet form of any other format is an
+// error.
 func ReadSpreadsheetOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
 	forSpreadsheet, err := r.BoolParam("spreadsheet")
 	separator := r.Params.Get("decimal")

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// GetDocument reads one document. The empty ID, which clients send for null, matches no document.
+// GetDocument reads one document. Clients send the empty ID in place of a null ID, so the empty ID
+// is not an error and matches no document.
 func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Document, bool, error) {
 	if id == "" {
 		return docstore.Document{}, false, nil
@@ -56,7 +57,8 @@ func (d *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (
 	return err
 }
 
-// Document appends d, or null if it was not found.
+// Document appends d, or null if it was not found, and flushes the response if it is full. For a
+// document in conflict, it appends only metadata: the ID, the change vector and "@conflict".
 func Document(r *web.Response, d *LoadedDocument, metadataOnly bool) error {
 	switch {
 	case !d.Found:

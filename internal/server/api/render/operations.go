@@ -25,8 +25,9 @@ func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
 	return nil
 }
 
-// stateName returns the name of s as the requesting client spells it. Version 4 clients expect a
-// double l in Canceled, and otherwise wait forever.
+// stateName returns the name of s as the requesting client spells it. RavenDB's clients of version
+// 4.x expect "Canceled" to be spelled with a double l, and otherwise wait forever for the operation
+// to end.
 func stateName(r *web.Request, s operation.State) string {
 	if s == operation.Canceled && strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.") {
 		return "Cancelled"
@@ -34,7 +35,9 @@ func stateName(r *web.Request, s operation.State) string {
 	return s.String()
 }
 
-// writeOperationError appends err as the result of a failed operation.
+// writeOperationError appends err as the result of a failed operation, with the exception type and
+// the HTTP status that a request with this error would get. "$type" is the name of the class that
+// RavenDB uses for such a result.
 func writeOperationError(env *web.Env, r *web.Request, err error) {
 	status := env.Dispatcher.StatusFor(err)
 	message := err.Error()

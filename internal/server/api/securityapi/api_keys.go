@@ -37,6 +37,8 @@ type apiKeyDefinition struct {
 	CreatedAt, NotAfter, LastUsed *string
 }
 
+// newAPIKeyDefinition returns the JSON form of k. keyText is the key itself, including its secret.
+// It is empty except in the response that creates the key.
 func newAPIKeyDefinition(k security.APIKey, keyText string) apiKeyDefinition {
 	timeOrNull := func(t time.Time) *string {
 		if t.IsZero() {
@@ -73,7 +75,10 @@ func readAPIKeyRequest(r *web.Request) (request apiKeyRequest, err error) {
 	return request, nil
 }
 
-// postAPIKey creates a key. Its response is the only place where the key ever appears.
+// postAPIKey creates a key. Its response is the only place where the key ever appears, so the
+// request must use TLS. The exception is a caller that needs no credentials (access.ViaUnsecured):
+// the program that embeds the server, or a client on an http address that the settings open to
+// everyone.
 func (h *handler) postAPIKey(r *web.Request) error {
 	keys, err1 := h.apiKeys(r)
 	request, err2 := readAPIKeyRequest(r)

@@ -146,6 +146,10 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // t
 	client.WantRefused("Authorization", errcode.KeyWrongHost, "POST", path, body)
 }
 
+// testNoPrivilegeEscalation checks that an operator can neither give a key a clearance above its
+// own, nor edit or delete a key that has such a clearance (403). It then checks that invalid
+// requests get status 400, among them the deletion of the caller's own key, and that the error does
+// not quote a whole key that was sent in place of an ID.
 func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	ownID, key := n.CreateAPIKey(apitest.OperatorGrant)
 	adminID, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
@@ -173,6 +177,9 @@ func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper
 
 // testStudioSessions checks the session cookie of the Studio: its attributes, that only requests
 // from the server's own origin may use it, and that it ends with a sign-out or after 12 hours.
+//
+// Each row of the table of foreign origins holds the values of the headers Sec-Fetch-Site and
+// Origin. A cookie must not work as a bearer token, nor a token as a cookie.
 func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
@@ -205,7 +212,9 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	studio.Cert = n.RegisterCertificate(0, "Operator", "")
 	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
 	studio.Cert = nil
-	for range 70 { // more sign-outs than the server records for one key
+	// The server lists at most 64 signed-out sessions for one key. The first session must stay
+	// ended after 70 more sign-outs have pushed it off that list.
+	for range 70 {
 		n.AdvanceClock(time.Second)
 		other, _ := client.SignIn(key)
 		other.Want(204, "DELETE", "/studio-session", "")
@@ -219,7 +228,9 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	studio.WantUnauthenticated(errcode.SessionEnded)
 }
 
-// The node's http address is unsecured, and does not accept API keys.
+// testKeysRequireTLS checks that the node's http address, which is unsecured, accepts neither
+// logins nor bearer tokens. Headers that claim that a proxy received the request over TLS make no
+// difference.
 func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	token := n.NewRemoteClient(t).Token(key)
@@ -235,6 +246,9 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 // After 12 failures from one address, which raise the delay to its maximum, it sends 17 concurrent
 // requests from that address. Only 16 delayed requests per address may wait, so the first response
 // must be the 429 for the extra request.
+//
+// The 12 failing requests set Disconnected, so that the test does not wait for their delays. Each
+// claims a different address in its forwarding headers, which the server must ignore.
 func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
@@ -275,6 +289,9 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 	}
 }
 
+// testRevocationEndsStreams checks when the server closes a WebSocket of the route /changes, which
+// the test calls a feed. A feed ends when the session that opened it signs out, or when its API key
+// is deleted. It stays open when only its bearer token expires.
 func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	if testing.Short() {
 		t.Skip("waits for the server's periodic check of credentials")
@@ -310,8 +327,8 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
 	app.WantUnauthenticated(errcode.BearerExpired)
-	// To show that feed survives the expiry of its token, wait until the server has run its
-	// periodic recheck of the credentials of open streams. A recheck can be observed because it
+	// To show that the first feed survives the expiry of its token, wait until the server has run
+	// its periodic recheck of the credentials of open streams. A recheck can be observed because it
 	// ends the feed of a session that has signed out. The first sessionFeed may end in a recheck
 	// that began before the token expired, but the end of the second shows that a complete recheck
 	// has run since.
@@ -332,6 +349,8 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 	awaitEnd(feed, "its key")
 }
 
+// An unsecured server has no API keys, and says how to enable them. Signing out still succeeds, and
+// a bearer token, which may be meant for a proxy, is ignored.
 func TestAPIKeys_NeedASecuredServer(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

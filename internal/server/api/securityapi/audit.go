@@ -34,7 +34,8 @@ func (h *handler) auditLog() (*audit.Log, error) {
 	}
 }
 
-// getAudit lists this node's audit log, newest first.
+// getAudit lists this node's audit log, newest first. The parameter "before" is the Number of an
+// entry, and restricts the list to older entries.
 func (h *handler) getAudit(r *web.Request) error {
 	log, err1 := h.auditLog()
 	size, err2 := r.IntParam("pageSize", auditPageSize)
@@ -58,7 +59,8 @@ func (h *handler) getAudit(r *web.Request) error {
 }
 
 // getAuditVerification checks that this node's audit log has not been tampered with, and lists the
-// problems found.
+// problems found. Anchored is the number of the newest entry that is confirmed by an anchor, a hash
+// stored in the cluster state, or 0 if there is no such entry.
 func (h *handler) getAuditVerification(r *web.Request) error {
 	log, err := h.auditLog()
 	if err != nil {

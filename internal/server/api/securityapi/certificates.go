@@ -35,8 +35,7 @@ func (c *certificateRequest) grant() access.Grant {
 	return access.Grant{Clearance: c.SecurityClearance, Databases: c.Permissions}
 }
 
-// certificateDefinition is the JSON form of a client certificate, as the client protocol defines
-// it.
+// certificateDefinition is the JSON form of a client certificate, as RavenDB's API defines it.
 type certificateDefinition struct {
 	Name, Thumbprint     string
 	SecurityClearance    access.Clearance
@@ -108,7 +107,7 @@ func (h *handler) postCertificate(r *web.Request) error {
 }
 
 // buildCertificateArchive returns a ZIP archive with the certificate and its key in the formats
-// that the official clients expect. The password protects only the PFX file.
+// that RavenDB's client libraries expect. The password protects only the PFX file.
 func buildCertificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
@@ -214,8 +213,10 @@ func databasePermissions(g access.Grant) map[string]access.Level {
 	return g.Databases
 }
 
-// getWhoAmI returns the caller's identity and permissions. For operators, it also lists the URLs at
-// which the node requires no credentials.
+// getWhoAmI returns the caller's identity and permissions. Via is the kind of credential that the
+// caller used, and Thumbprint is the ID of that credential, even if it is not a certificate. For
+// operators, getWhoAmI also lists the URLs at which the node requires no credentials, unless the
+// server is embedded in another program.
 func (h *handler) getWhoAmI(r *web.Request) error {
 	caller, unsecuredURLs := &r.Caller, []string{}
 	if settings := h.server.Config(); caller.May(access.Operate, "") && settings.PlainHTTPIsOpen() && !settings.Embedded {

@@ -20,6 +20,9 @@ func startWithEncryption(t *testing.T) *apitest.Node {
 
 // The tests in this file are named after the routes under /admin/secrets, which handle the
 // encryption keys of databases. They are unrelated to the secret store.
+//
+// This test first checks that a generated key is returned as plain text that must not be cached. If
+// not, it prints the headers Content-Type and Cache-Control, separated by "|".
 func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	t.Parallel()
 	n := startWithEncryption(t)

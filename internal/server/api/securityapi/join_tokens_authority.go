@@ -30,6 +30,9 @@ func describeToken(t security.JoinToken) map[string]any {
 	}
 }
 
+// postJoinToken creates a token with which new nodes can join the cluster. Only this response has
+// the secret token, both by itself (Token) and as part of the command line that joins a node
+// (Command).
 func (h *handler) postJoinToken(r *web.Request) error {
 	sec, err1 := h.requireSecurity("join tokens")
 	body, err2 := r.ReadObject()
@@ -83,8 +86,9 @@ func (h *handler) deleteJoinToken(r *web.Request) error {
 	return sec.RevokeJoinToken(r.HTTP.Context(), r.Params.Get("id"))
 }
 
-// getAuthority lists the cluster's certificate authorities and the certificate of each node, which
-// shows the progress of a rotation.
+// getAuthority lists the cluster's certificate authorities and the certificate of each node. This
+// shows the progress of a rotation, which replaces the authority (see rotateAuthority): Current is
+// true for a node whose certificate is from the authority that now signs certificates.
 func (h *handler) getAuthority(r *web.Request) error {
 	sec, err := h.requireSecurity("a certificate authority")
 	if err != nil {

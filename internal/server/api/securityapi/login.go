@@ -45,7 +45,12 @@ func (h *handler) getLoginKey(r *web.Request) error {
 	return r.JSON(map[string]any{"PublicKey": public})
 }
 
-// postLogin exchanges proof of possession of an API key for a bearer token.
+// postLogin exchanges proof of possession of an API key for a bearer token. The body is a login
+// message, which holds that proof and is encrypted with the node's login key (see getLoginKey). The
+// parameter "origin" is the scheme, host and port to which the client has connected.
+//
+// postLogin sets r.Caller even if the login fails, so that the audit log can show whatever is known
+// about the caller.
 func (h *handler) postLogin(r *web.Request) error {
 	if err := h.checkLoginAllowed(r); err != nil {
 		return err

@@ -7,6 +7,8 @@ import (
 )
 
 // backupSourceProperties describes the properties that identify a backup and a restore point in it.
+// A restore point is a state of the database that can be restored from the backup, such as its
+// state at a given time.
 const backupSourceProperties = `Type?: 'Local' | 'S3' | 'Azure' | 'Sftp' | null, BackupLocation?: string | null, Settings?: object | null,
 	FromTask?: {Database: string, TaskId: int, Target?: string | null} | null, BackupEncryptionSettings?: {Key?: string | null, EncryptionMode?: string | null} | null,
 	SourceDatabase?: string | null, PointInTime?: string | null, Transaction?: int | null, Timeline?: string | null, LastFileNameToRestore?: string | null, OrEarlier?: bool | null`

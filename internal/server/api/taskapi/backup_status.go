@@ -61,7 +61,9 @@ func (h *handler) getBackups(r *web.Request) error {
 				result.RetryAt = web.NilIfZero(next.RetryAt)
 			}
 		}
-		if result.State == job.Active && result.LastError != nil { // the owner has not saved the failure yet
+		// State comes from the progress that the owner last saved, so it can still be Active
+		// although LastError already shows a failure.
+		if result.State == job.Active && result.LastError != nil {
 			result.State = job.Failing
 		}
 	}
@@ -133,7 +135,7 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	if t.LastIncremental != nil {
 		status["IncrementalBackupDurationInMs"] = t.LastIncremental.Duration.Milliseconds()
 	}
-	// Some clients expect this misspelling.
+	// Some clients expect this property under a misspelled name, with "IsMs" in place of "InMs".
 	status["IncrementalBackupDurationIsMs"] = status["IncrementalBackupDurationInMs"]
 	switch file, last := t.LocalFile(), t.Newest(); {
 	case file != nil:
@@ -148,11 +150,18 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	return status
 }
 
+// encryptsBackups reports whether task t encrypts its backups of database d.
 func isEncrypted(d *state.Database, t backupdef.Task) bool {
 	return t.EncryptionMode(d.Encrypted) != backupdef.NoEncryption
 }
 
-// backupAsOngoingTask returns a backup task in the format of the ongoing task routes.
+// backupAsOngoingTask returns a backup task in the format of the ongoing task routes (see
+// ongoing_tasks.go).
+//
+// TaskConnectionStatus is "None" if the task has no owner, "NotOnThisNode" if another node owns it,
+// and "Active" if it runs on this node. Otherwise, and for a disabled task, it is "NotActive".
+// RunningBackupTaskId is the ID of the running backup's operation, or the task's ID if there is no
+// operation; delayBackup accepts either.
 func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[string]any {
 	s, def, now := &t.Status, backups.RedactedBackup(d, t.Backup), h.now()
 	owner, _ := h.server.Cluster().State().Node(t.JobStatus.Owner.Tag)

@@ -44,6 +44,9 @@ func readBackupTask(r *web.Request) (backupdef.Task, error) {
 	return task, err
 }
 
+// backupChangeOptions returns the options for a change of a backup task that r requests. They
+// record whether the caller is an operator, because only an operator may define a backup that uses
+// a folder, a program or a secret of the server.
 func backupChangeOptions(r *web.Request) backups.ChangeOptions {
 	return backups.ChangeOptions{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
 }
@@ -167,7 +170,9 @@ func writeBackupStarted(r *web.Request, node string, id operation.ID) error {
 	}{node, node, id})
 }
 
-// backUpOnce starts a one-time full backup that belongs to no task.
+// backUpOnce starts a one-time full backup that belongs to no task. It runs as an operation, under
+// the ID that the client has reserved and passed in the parameter "operationId", or else under a
+// new ID.
 func (h *handler) backUpOnce(r *web.Request) error {
 	text := r.Params.Get("operationId")
 	reserved, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)

@@ -15,7 +15,9 @@ import (
 const (
 	putBackupPath = "/databases/db1/admin/periodic-backup"
 	backupsPath   = "/databases/db1/admin/backups"
-	backupKey     = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	// backupKey is an encryption key for backups: 32 bytes in base64. Tests search responses for
+	// it, to detect leaks.
+	backupKey = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
 	// rareSchedule runs only when February 29 is a Sunday, so that no test triggers it.
 	rareSchedule = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
 )
@@ -43,6 +45,10 @@ func wantNoTasks(n *apitest.Node, path string) {
 	}
 }
 
+// The test follows one encrypted backup task, with special characters in its name, from its
+// creation to its deletion. Along the way, these requests must be refused with 409: delaying a
+// backup while none is running, changing the schedule by writing the database record, and running a
+// disabled task. The route that restarts tasks rejects a backup task with 400.
 func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -92,6 +98,9 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 // first used, after which older builds cannot open its data, so a rejected request must leave the
 // version unchanged. A definition can also be tested, or used for a one-time backup, without
 // creating a task.
+//
+// The tested schedule is next due at the start of a February 29 in Berlin, which is 23:00 UTC on
+// February 28.
 func TestBackups_RejectInvalidDefinitionsAndRunWithoutTask(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -117,7 +126,10 @@ func TestBackups_RejectInvalidDefinitionsAndRunWithoutTask(t *testing.T) {
 	runBackup(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rareSchedule+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
 }
 
-// Earlier releases stored the property PeriodicBackups in the record without acting on it.
+// Earlier releases stored the property PeriodicBackups in the record without acting on it. Such an
+// entry stays in the record, but is not a task, and causes the warning NotRunning. Posting it as a
+// definition makes it a task, after which the first warning is NotProven: no restore drill has
+// passed yet.
 func TestBackups_LegacyRecordEntriesAreKeptButNotRun(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -135,6 +147,10 @@ func TestBackups_LegacyRecordEntriesAreKeptButNotRun(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotProven", "Warnings", 0, "Kind")
 }
 
+// A server-wide task without a name gets a generated one, and a task without an enabled target
+// cannot be enabled. The task "all" then appears in db1, with a folder of its own and without its
+// S3 credentials ("canary"). It cannot be changed or deleted through the routes of db1 (409), and
+// disappears from db1 once it excludes that database.
 func TestBackups_ServerWideTaskAppliesUnlessExcluded(t *testing.T) {
 	t.Parallel()
 	const serverWide = "/admin/configuration/server-wide/"

@@ -6,6 +6,9 @@ import (
 	"testing"
 )
 
+// An export has a backup task without its key, and an import creates the task disabled. The last
+// two imports skip their task: db1 already has a task of that name, and the schedule "never" is
+// invalid.
 func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

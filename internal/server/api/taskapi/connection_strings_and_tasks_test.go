@@ -26,8 +26,10 @@ const (
 // leakyDestination is an ETL destination that connects to nothing, and includes its secret in every
 // error and report, so that tests can check that the server redacts it.
 //
-// Check reports the destination as reachable only if it was given the real password, "hunter2".
-// Begin always fails, and sends the connection string with which it was called to attempts.
+// Check reports the destination as reachable only if it was given the real password, "hunter2". The
+// Note of its report shows whether it was given the node's own certificate, and whether it must use
+// TLS. Begin always fails, and sends the connection string with which it was called to the channel
+// attempts.
 type leakyDestination struct {
 	load.Destination
 	options  load.Options
@@ -76,6 +78,10 @@ func wantNoSecret(t *testing.T, resp apitest.Response) apitest.Response {
 	return resp
 }
 
+// Neither responses nor errors contain the password, which is shown as "***". A client can send
+// that mask back in place of the stored password, even with another database name. With another
+// host, the mask is rejected, so that a caller cannot have the password sent to a host of its
+// choice.
 func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithLeakyDestination(t)
@@ -105,7 +111,9 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
-// The property "Novel" in warehouseTask is unknown to the server, which must keep it.
+// The property "Novel" in warehouseTask is unknown to the server, which must keep it. The update
+// and the delete are each sent twice with the same raft-request-id, as a client would retry them,
+// and must return the same result both times.
 func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"

@@ -18,7 +18,7 @@ import (
 // either waits for another attempt (state Retrying), or is a dead letter (state Dead), which waits
 // for a user.
 type deadLetterHandler struct {
-	// find returns the dead letters of the task that the request names.
+	// find returns the list of entries, in both states, of the task that the request names.
 	find func(*web.Request) (deadletter.List, error)
 	// readState reads from the request which state the listed entries must have. If readState is
 	// nil, entries in either state are listed.
@@ -67,8 +67,8 @@ func (d deadLetterHandler) discard(r *web.Request) error {
 	})
 }
 
-// changeSelected calls apply with the entries that the request selects, and responds with their
-// number.
+// changeSelected calls apply with the task's entries and the selection in the request. apply
+// returns the number of entries that it changed, and changeSelected responds with that number.
 func (d deadLetterHandler) changeSelected(r *web.Request, apply func(deadletter.List, deadletter.Selection) (int, error)) error {
 	selection, err := readSelection(r)
 	if err != nil {
@@ -92,8 +92,8 @@ func (d deadLetterHandler) changeSelected(r *web.Request, apply func(deadletter.
 	return nil
 }
 
-// readSelection reads which entries to change. An empty request is an error, so that it is never
-// taken to mean all entries.
+// readSelection reads which entries to change. The body must either list document IDs in Ids or set
+// All, but not both. An empty request is an error, so that it is never taken to mean all entries.
 func readSelection(r *web.Request) (selection deadletter.Selection, err error) {
 	const want = `either {"Ids":["orders/1"]} or {"All":true}`
 	if r.ContentLength == 0 {

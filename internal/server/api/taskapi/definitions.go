@@ -15,8 +15,9 @@ import (
 )
 
 // deployment reads and changes the definitions of a database on behalf of one request. A definition
-// is an index, a task, an analyzer, a sorter or a policy. Package deploy represents each as a JSON
-// file, so that users can keep them in version control and apply them to other databases.
+// is an index, a task, an analyzer, a sorter or a policy, which is a setting in the database
+// record, such as expiration. Package deploy represents each as a JSON file, so that users can keep
+// them in version control and apply them to other databases.
 //
 // The changes of a deployment carry no Raft request ID, because an ID identifies a single command
 // and a deployment may issue many. A retry is safe without one, because applying the same files
@@ -105,7 +106,8 @@ func (h *handler) postDefinitions(r *web.Request) error {
 }
 
 // auditPlan adds the changes of plan to the audit entry, as the routes for the individual
-// definitions would.
+// definitions would. It leaves out the actions deploy.Keep and deploy.Locked, which leave a
+// definition as it is.
 func auditPlan(r *web.Request, plan deploy.Plan) {
 	if r.Audit == nil {
 		return

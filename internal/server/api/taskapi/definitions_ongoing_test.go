@@ -10,6 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The test deploys one definition file for each group of ongoing tasks to the node source.
+// Deploying the same files again, or their export, must change nothing. The export is then deployed
+// to the node target, whose own export must be identical. Exported files omit Disabled, so the test
+// inserts it to keep the copied tasks from running; a later update must leave them disabled.
 func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	t.Parallel()
 	source, target := startBackupNode(t), startBackupNode(t)

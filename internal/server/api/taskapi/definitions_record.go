@@ -63,8 +63,9 @@ func (d deployment) sorterKind() *deploy.Kind {
 	})
 }
 
-// codeKind returns the kind for analyzers or sorters. It covers only the database's own, not the
-// server-wide ones.
+// codeKind returns the deploy.Kind for the analyzers or for the sorters of the database. It covers
+// only the database's own, not the server-wide ones. check validates the code of one analyzer or
+// sorter.
 func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
 	parse := func(text []byte) (c state.Code, err error) {
 		if json.Unmarshal(text, &c) != nil || c.Code == "" {
@@ -116,7 +117,8 @@ func (d deployment) indexKind() *deploy.Kind {
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
-			// The error is ignored, because a record that a client supplied may contain anything.
+			// A record that a client supplied may contain anything in this field. Whatever is not a
+			// valid index definition is left out of the list, without an error.
 			_ = json.Unmarshal(d.record.Field("Indexes"), &all)
 			for _, text := range all {
 				if def, err := index.ParseDefinition(text); err == nil {

@@ -19,10 +19,10 @@ import (
 )
 
 var (
-	// taskLocalProperties are the properties of a task that belong to one deployment environment:
-	// definition files omit them, and an update preserves them (deploy.Kind.Local).
-	// taskInitialProperties are the local properties that a file may still set when it creates a
-	// task (deploy.Kind.Initial).
+	// taskLocalProperties are the properties of a task that belong to one installation, such as
+	// staging or production: definition files omit them, and an update preserves them
+	// (deploy.Kind.Local). taskInitialProperties are the local properties that a file may still set
+	// when it creates a task (deploy.Kind.Initial).
 	taskLocalProperties   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
 	taskInitialProperties = []string{"Disabled"}
 )
@@ -136,8 +136,9 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 	}
 }
 
-// backupKind returns the kind for the database's own backup tasks. Server-wide tasks belong to the
-// cluster and are not included.
+// backupKind returns the deploy.Kind for the database's own backup tasks. Server-wide tasks belong
+// to the cluster and are not included. Its Normalize masks the secrets of a definition (with
+// Split), so that the result can be compared with the redacted definitions that List returns.
 func (d deployment) backupKind() *deploy.Kind {
 	applyChange := func(c *deploy.Change, checkOnly bool) (err error) {
 		opts := backups.ChangeOptions{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
@@ -175,6 +176,9 @@ func (d deployment) backupKind() *deploy.Kind {
 	}
 }
 
+// ongoingKinds returns a deploy.Kind for each group of ongoing tasks. Each call of ongoingKind
+// gives the group's name, the folder of its files, and its task types. "Hub" and "Sink" are the two
+// ends of replication with another cluster; a "QueueSink" consumes the messages of a broker.
 func (d deployment) ongoingKinds() []*deploy.Kind {
 	return []*deploy.Kind{
 		d.ongoingKind("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind,

@@ -54,6 +54,10 @@ func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...stri
 
 const ordersIndex = `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"]}`
 
+// The test deploys definition files to the node source; deploying them again must change nothing.
+// It copies their export to the node target, whose own export must be identical, and where the
+// backup task and the subscription with a webhook must start disabled. Finally, pruning deletes
+// every definition that has no file, but is refused if there are no files at all.
 func TestDefinitions_RoundTrip(t *testing.T) {
 	t.Parallel()
 	source, target := startBackupNode(t), startBackupNode(t)
@@ -107,6 +111,10 @@ func TestDefinitions_OneInvalidFileChangesNothing(t *testing.T) {
 	deploy(n, "", definitionsBody(), true)
 }
 
+// A plan from a dry run is refused (409) once the database has changed. A change to an index with
+// the lock mode LockedError makes the server refuse all files. With LockedIgnore, the index stays
+// as it is (action Locked) and the other changes are applied. The action Keep marks a definition
+// that has no file and is not pruned.
 func TestDefinitions_RespectLocksAndApprovedPlan(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -128,6 +136,9 @@ func TestDefinitions_RespectLocksAndApprovedPlan(t *testing.T) {
 	deploy(n, "", changed, true, "Update indexes/a.json it is built side by side", "Keep settings/refresh")
 }
 
+// The secrets are the key of a backup task and the path of a webhook's URL, "canary". The export
+// masks both, so a node that lacks them refuses the files. The original node keeps its stored
+// secrets when it applies changed copies of those files.
 func TestDefinitions_SecretsAreNeitherExportedNorLost(t *testing.T) {
 	t.Parallel()
 	n, other := startBackupNode(t), startBackupNode(t)

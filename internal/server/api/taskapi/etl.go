@@ -32,7 +32,8 @@ func (h *handler) putETL(r *web.Request) error {
 }
 
 // resetETL restarts one transform of an ETL task, or all of them, at the point of the change feed
-// in the parameter "from". The default is the beginning.
+// in the parameter "from". The default is the beginning. A transform is one script of the task,
+// together with the collections that it reads.
 func (h *handler) resetETL(r *web.Request) error {
 	name := r.Params.Get("configurationName")
 	if name == "" {
@@ -48,6 +49,8 @@ func (h *handler) resetETL(r *web.Request) error {
 
 // dryRunETL runs the transforms of an ETL task on some documents, and returns what the task would
 // send. The task is the Configuration in the body, or else the stored task in the parameter "name".
+// The body names stored documents in DocumentIds, or contains documents in Documents. With Deleted,
+// they are treated as if they had just been deleted.
 func (h *handler) dryRunETL(r *web.Request) error {
 	const want = `{"Configuration":{the task},"DocumentIds":["orders/1"]}`
 	var body struct {
@@ -82,8 +85,9 @@ func (h *handler) dryRunETL(r *web.Request) error {
 	return r.JSON(struct{ Results []etl.DryRunResult }{results})
 }
 
-// checkETL connects to the destination of an ETL task, and reports what the destination lacks. The
-// task is the stored task in the parameter "name", or else the definition in the body.
+// checkETL connects to the destination of an ETL task, and reports whether it is reachable, and
+// which permissions and tables that the task needs are missing there. The task is the stored task
+// in the parameter "name", or else the definition in the body.
 func (h *handler) checkETL(r *web.Request) (err error) {
 	var text []byte
 	name := r.Params.Get("name")
@@ -138,6 +142,9 @@ type transformMetrics struct {
 	Batches         []batchMetrics
 }
 
+// batchMetrics is the JSON form of etl.BatchStats. Rows counts the rows that the script produced.
+// TransformMs is the time taken to read, transform and render the batch, and LoadMs is the time
+// taken to deliver it.
 type batchMetrics struct {
 	Start                          time.Time
 	Documents, Rows, Bytes, Failed int

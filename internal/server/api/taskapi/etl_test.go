@@ -22,6 +22,9 @@ const (
 	rejectBadOrders    = `\nif (this.Bad) throw new Error('bad order');\nloadToOrders(this);`
 )
 
+// salesTask returns the definition of the ETL task "sales", whose only transform, "main", runs
+// script on the collection Orders. An empty script sends the documents unchanged. extraProperties
+// is empty, or JSON properties that are each preceded by a comma.
 func salesTask(script, extraProperties string) string {
 	return `{"Name":"sales","ConnectionStringName":"dw","Transforms":[{"Name":"main","Collections":["Orders"],"Script":"` + script + `"}]` + extraProperties + `}`
 }
@@ -68,6 +71,9 @@ func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 // The script throws on its second line for orders/2 and orders/3, which become dead letters. The
 // test then replaces the script and resets the task. The destination receives 4 deliveries:
 // orders/1 before the reset, and all three orders after it.
+//
+// Finally, the test pauses the task and waits until no node runs it any more ("Holder":null). The
+// tombstone of a document that is deleted then must be retained for the task.
 func TestETL_DeliversDocumentsAndManagesDeadLetters(t *testing.T) {
 	t.Parallel()
 	n, store := startETLNode(t)

@@ -20,7 +20,9 @@ const (
 	// error response. Interrupting the read at once would prevent that: nothing can be read after
 	// an interrupted read, so the connection breaks.
 	canceledImportGrace = time.Second
-	// drainTimeMax limits how long the rest of the body is read after an import has failed.
+	// drainTimeMax limits how long the rest of the body is read and discarded after an import has
+	// stopped early. Many clients read the response only after they have sent the whole body; see
+	// drainImport.
 	drainTimeMax = 30 * time.Second
 )
 

@@ -56,9 +56,11 @@ func newOngoingStatusResponse(t ongoing.Status) *ongoingStatusResponse {
 	return m
 }
 
-// ongoingInfo returns an ongoing task in the format of the official clients. In that format,
-// TaskState says whether the task is enabled, and TaskConnectionStatus says whether it is running
-// on this node; the status "None" means that the task has no owner.
+// ongoingInfo returns a state.OngoingTask in the format of the official clients. In that format,
+// TaskState shows whether the task is enabled (see taskStateFromScripts). TaskConnectionStatus is
+// "NotActive" for a disabled task, "None" if the task has no owner, and "NotOnThisNode" if another
+// node owns it. If this node owns it, the status is "Reconnect" while the task is retrying, and
+// "Active" otherwise.
 func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.OngoingTask) map[string]any {
 	clusterState := h.server.Cluster().State()
 	status := h.ongoing.Status(clusterState, record, def)
@@ -97,12 +99,13 @@ func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.
 	return info
 }
 
-// taskStateFromScripts returns the TaskState of an enabled task, which depends on whether none,
-// some or all of its scripts are disabled.
+// taskStateFromScripts returns the TaskState of an enabled task: "Enabled" if none of its scripts
+// is disabled, "PartiallyEnabled" if some are, and "Disabled" if all are. An ETL task lists its
+// scripts in Transforms, and a queue sink in Scripts.
 func taskStateFromScripts(configuration []byte) string {
 	type script struct{ Disabled bool }
 	var def struct{ Transforms, Scripts []script }
-	_ = json.Unmarshal(configuration, &def) // other kinds of tasks have no scripts
+	_ = json.Unmarshal(configuration, &def) // a replication task has neither property, and so counts as enabled
 	switch all := slices.Concat(def.Transforms, def.Scripts); {
 	case !slices.Contains(all, script{Disabled: true}):
 		return "Enabled"

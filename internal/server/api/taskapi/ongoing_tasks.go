@@ -92,6 +92,9 @@ func (h *handler) getOngoingBackup(r *web.Request, ref taskconfig.Ref) error {
 	return r.JSON(h.backupAsOngoingTask(status.Record, task))
 }
 
+// getOngoingTask returns the task with the ID in the parameter "key" or the name in "taskName". A
+// missing subscription is reported with status 404 here, like any other missing task, although its
+// error results in status 400 on other routes.
 func (h *handler) getOngoingTask(r *web.Request) error {
 	ref, err := readTaskRef(r, "key")
 	if err != nil {
@@ -117,6 +120,8 @@ func (h *handler) getOngoingTask(r *web.Request) error {
 	return r.JSON(tasks[0])
 }
 
+// getOngoingTasks lists all subscriptions, backup tasks and state.OngoingTask values of a database.
+// The definitions of its replication hubs are also listed separately, in PullReplications.
 func (h *handler) getOngoingTasks(r *web.Request) error {
 	subscriptions, err := h.subscriptionTasks(r, taskconfig.Ref{})
 	if err != nil {

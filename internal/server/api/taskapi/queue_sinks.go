@@ -39,7 +39,8 @@ func (h *handler) putQueueSink(r *web.Request) error {
 
 // dryRunQueueSink runs a script of a queue sink on the message in the body, and returns what the
 // script would write. The sink is the Configuration in the body, or else the stored sink in the
-// parameter "name".
+// parameter "name". In the body, Script is the name of the script to run, and Tombstone marks the
+// message as a Kafka record without a value.
 func (h *handler) dryRunQueueSink(r *web.Request) error {
 	const want = `{"Configuration":{the sink},"Message":"the text of a message"}`
 	var body struct {

@@ -37,6 +37,10 @@ func (b fakeBroker) Acknowledge(context.Context) error {
 	return nil
 }
 
+// The sink's script stores each message as the document users/<N>. The sink is created with
+// MentorName, which is the Node.js client's name for the property MentorNode. A dry run accepts the
+// message as a JSON string or as a JSON object, and writes nothing. Of the two real messages,
+// "broken" is not JSON and becomes a dead letter.
 func TestQueueSink_StoresMessagesAndDeadLetters(t *testing.T) {
 	t.Parallel()
 	const sinkPath = "/databases/db1/admin/queue-sink"

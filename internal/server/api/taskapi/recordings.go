@@ -44,6 +44,10 @@ func (h *handler) postStopRecording(r *web.Request) error {
 // postReplay runs the commands of a recording, which is either the body or the first file in a
 // multipart body. The recording is streamed, so its size is not limited. The parameter
 // "operationId" is validated but otherwise ignored, because the replay runs within the request.
+//
+// In the response, SkippedCommands counts the commands that had been rejected when they were
+// recorded, or whose kind cannot be replayed. CutShort is true if the recording ends in the middle
+// of an entry.
 func (h *handler) postReplay(r *web.Request) error {
 	if _, err := r.Int64Param("operationId"); err != nil {
 		return err

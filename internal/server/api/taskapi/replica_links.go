@@ -2,12 +2,14 @@ package taskapi
 
 import "github.com/rookerydb/rookery/internal/server/api/web"
 
-// getReplication returns the status of the replication links between this node's replica of a
-// database and the other replicas in its group.
+// getReplication returns the status of the replication links on which this node's replica of a
+// database sends changes to each other replica in its group, the receiver.
 //
 // For each link, ConfirmedEtag is the etag up to which the receiver needs no more of this replica's
-// writes. TombstonesHeldBack counts the tombstones that are retained for a disconnected receiver.
-// Overdue means that the receiver has been offline for so long that none are retained any more.
+// writes. Pending, PendingBytes and LagInMs describe the changes after that etag.
+// TombstonesHeldBack counts the tombstones that are retained for a disconnected receiver. Overdue
+// means that the receiver has been offline for so long that no tombstones are retained for it any
+// more.
 func (h *handler) getReplication(r *web.Request) error {
 	links, err := h.server.Replication(r.HTTP.Context(), r.DBName)
 	if err != nil {

@@ -85,9 +85,10 @@ func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err
 // the connection lasts. Each call checks the credentials against their current state, so it fails
 // once they are revoked.
 //
-// If r has a bearer token or did not arrive over TLS, the sender is identified at once and stored
-// in r.Caller, and the function rechecks that credential. Otherwise the function checks the client
-// certificate.
+// If r needs no credentials (web.Env.IsUnsecured), the function always succeeds. Otherwise, if r
+// has a bearer token or did not arrive over TLS, the sender is identified at once and stored in
+// r.Caller, and the function rechecks that credential. In the remaining case, the function checks
+// the client certificate.
 func (h *handler) streamAuthenticator(r *web.Request) func() (access.Caller, error) {
 	req := r.HTTP
 	if h.env.IsUnsecured(req) {

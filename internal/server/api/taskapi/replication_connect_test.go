@@ -46,6 +46,9 @@ func TestExternalReplication_WaitsForItsDestination(t *testing.T) {
 	resp.WantField(t, "00:00:00", "DelayReplicationFor")
 }
 
+// The hub is in db1 and its sink in db2 of the same node. The sink asks for both directions, but
+// the hub has the default mode, HubToSink. A document that is written while the hub is disabled
+// reaches the sink only after the hub has been put again, which enables it.
 func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 	t.Parallel()
 	n := startWithLoopback(t)

@@ -77,7 +77,9 @@ func jsonProperty(text []byte, name string) json.RawMessage {
 	return nil
 }
 
-// auditReplicationTarget adds the destination of the connection string to the audit entry.
+// auditReplicationTarget adds the destination of the named connection string to the audit entry.
+// Replication uses connection strings of the type "Raven", which point to a database of another
+// cluster.
 func auditReplicationTarget(r *web.Request, clusterState *state.State, connectionString string) {
 	if d, ok := clusterState.Database(r.DBName); ok && r.Audit != nil {
 		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
@@ -87,6 +89,10 @@ func auditReplicationTarget(r *web.Request, clusterState *state.State, connectio
 }
 
 // connectedSink is the JSON form of a connected sink, which is presented as a task of its hub.
+// DestinationURL and From both hold the network address from which the sink has connected, not a
+// URL. AccessName is the name of the certificate or user with which it has authenticated. Lag
+// counts the changes that it lacks, and HeldTombstones counts the tombstones that are retained for
+// it.
 type connectedSink struct {
 	TaskID                                              uint64 `json:"TaskId"`
 	TaskType, TaskName, TaskState, TaskConnectionStatus string

@@ -58,6 +58,9 @@ func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	wantRejected("GET", hubAccessPath+"?name=h", "", "has no hub")
 }
 
+// The test saves the same sink four times: with a certificate and its private key, without these
+// properties, with "***" in their place, and with null. Only null removes the stored certificate.
+// Responses show the certificate as CertificatePublicKey, but never its key or its password.
 func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -88,6 +91,10 @@ func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 	putAndWantPublicKey(`,"CertificateWithPrivateKey":null`, nil)
 }
 
+// The hub "stores" filters documents, so it admits only certificates that are registered with it.
+// The hub "open" does not filter, so it also admits the users of db1, in the directions that their
+// permissions allow. A connection that names no hub is an external replication, and needs
+// permission to write.
 func TestHubAccess_AdmitsCertificateOnlyToItsHub(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)

@@ -24,6 +24,8 @@ func TestDescriptions_MatchVerifyDrillAndPreviewResponses(t *testing.T) {
 		`{"BackupLocation":"backups","Ids":["users/1"],"Preview":true}`).WantField(t, "Ada", "Documents", 0, "Backup", "Name")
 }
 
+// A limit of one byte per second keeps the backup running until the test delays it, which cancels
+// its operation.
 func TestDescriptions_MatchDelayedBackupResponses(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -53,8 +55,8 @@ func TestDescriptions_MatchReplicationSocket(t *testing.T) {
 	apitest.Start(t).OpenSocket("/replication/connect?database=db1") // fails the test unless the socket opens
 }
 
-// A server samples the deliveries and lag of its subscriptions only if server.Options.Machine is
-// set. It is not set here, so the history is empty.
+// A server samples the activity of its databases only if server.Options.Machine is set. It is not
+// set here, so the history of db1 is empty.
 func TestSubscriptionHistory_MayBeEmpty(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// postRestorePoints lists the restore points in a backup location.
+// postRestorePoints lists the restore points in a backup location: the states of databases that can
+// be restored from the backups there.
 func (h *handler) postRestorePoints(r *web.Request) error {
 	source, err := readRestorePointsSource(r)
 	if err != nil {
@@ -75,7 +76,8 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 }
 
 // readRestoreRequest decodes a body that identifies a backup. Its errors never quote a value,
-// because some values are secrets.
+// because some values are secrets. They also omit the prefix "Source." from property names, which
+// comes from the restore.Source that the request types embed and does not appear in the JSON.
 //
 // Properties that are null or "" are ignored, and so are annotations such as "$type", whose name
 // starts with "$". Any other unknown property is rejected, so that a misspelled PointInTime cannot

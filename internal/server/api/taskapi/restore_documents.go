@@ -33,10 +33,10 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 	return nil
 }
 
-// writePreview writes the restore point, and each selected document twice: as it is in the backup,
-// and as it is now in the destination database current. current is nil if the request names no
-// destination. A document that is in conflict is written as null, with the flag BackupInConflict or
-// CurrentInConflict.
+// writePreview writes the restore point, and each selected document twice: as it is in the backup
+// (the property Backup), and as it is now in the database into which it would be restored (the
+// property Current). destination is that database, or nil if the request names none. A document
+// that is in conflict is written as null, with the flag BackupInConflict or CurrentInConflict.
 func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current *database.DB, point backups.DocumentsPoint) error {
 	ids, total, err := previewIDs(req, backup)
 	if err != nil {

@@ -57,7 +57,8 @@ func Routes(env *web.Env) []web.Route {
 }
 
 // taskRoutes returns Rookery's own routes for tasks of any kind, including built-in tasks such as
-// expiration. They select a task by name.
+// expiration. They select a task by name. ongoingTaskRoutes has their RavenDB-compatible
+// counterparts.
 func (h *handler) taskRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of a task, such as Expiration"}
 	changedResponses := []string{"200 {RaftCommandIndex: int, Task: Task}", "404 Failure"}
@@ -119,8 +120,10 @@ func (h *handler) taskRoutes() []web.Route {
 	})
 }
 
-// ongoingTaskRoutes returns the task routes that the official clients use. They select a task by
-// its type and its ID or name; see ongoing_tasks.go.
+// ongoingTaskRoutes returns the RavenDB-compatible task routes, which RavenDB's client libraries
+// use. Here, as in RavenDB, an "ongoing task" can also be a subscription or a backup task, not only
+// an ETL task, a queue sink or replication with another cluster. These routes select a task by its
+// type and its ID or name; see ongoing_tasks.go.
 func (h *handler) ongoingTaskRoutes() []web.Route {
 	kind, name := openapi.Param{"type!", "string", validTaskTypes}, openapi.Param{"taskName", "string", "the name of the task"}
 	key := openapi.Param{"key", "string", "its ID, in place of the name"}

@@ -7,6 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The sample data has 1059 documents, of which 830 are orders and 17 have a picture. Each document
+// with a picture gets one revision.
 func TestSampleData_FillsAnEmptyDatabaseOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

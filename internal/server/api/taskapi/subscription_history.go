@@ -7,7 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// getSubscriptionHistory returns the recent samples of a subscription's deliveries and lag.
+// getSubscriptionHistory returns the samples of a subscription's deliveries and lag from the last
+// five minutes, oldest first. Delivered is a running total, not the number of deliveries since the
+// previous sample. Owner is the node that took the samples.
 func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {

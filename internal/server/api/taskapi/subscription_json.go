@@ -34,6 +34,9 @@ type subscriptionState struct {
 	Webhook                                      *webhookState
 }
 
+// webhookState is the JSON form of a state.Webhook, the URL to which a subscription posts its
+// batches. SecretName names the secret with which the requests are signed, and PreviousSecretName
+// names the old secret while it is being replaced. MaxDocs limits the documents in a batch.
 type webhookState struct {
 	URL                            string `json:"Url"`
 	SecretName, PreviousSecretName *string

@@ -12,7 +12,8 @@ import (
 
 // subscriptionStatus is the JSON form of a subscription together with its current activity.
 // OwnerReason says why Owner is the owner, or why there is none. State and Reason are the results
-// of summarizeState.
+// of summarizeState. InFlight counts the documents that workers have received but not yet
+// acknowledged, and Retrying counts the failed documents that wait for another delivery.
 type subscriptionStatus struct {
 	subscriptionState
 	Owner                           *string
@@ -34,7 +35,7 @@ type subscriptionLag struct {
 }
 
 // workerStatus is the JSON form of subscription.WorkerStatus. Waiting means that the worker is on
-// standby.
+// standby: it is connected, but gets no batches until it can take another worker's place.
 type workerStatus struct {
 	ID                string `json:"Id"`
 	Strategy          subscription.Strategy
@@ -45,6 +46,8 @@ type workerStatus struct {
 	Waiting           bool
 }
 
+// subscriptionFailure is a recent error of a subscription. ID is a document ID, and is empty if the
+// error is not about one document.
 type subscriptionFailure struct {
 	At      time.Time
 	Node    string

@@ -37,8 +37,11 @@ func (t subscriptionTransfer) All(ctx context.Context) iter.Seq2[[]byte, error] 
 
 // Put imports one subscription. An existing subscription gets the new definition and keeps its
 // position. A new subscription starts at the exported position if this database has all writes up
-// to that position, and from the beginning otherwise. The preferred node is ignored, because it
-// refers to another cluster.
+// to that position, and from the beginning otherwise. A subscription with a webhook is always
+// imported disabled. The preferred node is ignored, because it refers to another cluster.
+//
+// The returned notes are for the report of the import. They tell the user that the subscription was
+// disabled, or that it lost its position.
 func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
 	var name, from string
 	var disabled bool

@@ -14,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// putSubscription creates a subscription, or updates the subscription in the parameter "id".
+// putSubscription creates a subscription. If the parameter "id" is set and a subscription has that
+// ID, it updates that subscription instead. It responds with 201 if anything changed, and otherwise
+// with 200.
 func (h *handler) putSubscription(r *web.Request) error {
 	change, _, err := readSubscriptionChange(r)
 	if err != nil {
@@ -177,7 +179,9 @@ func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
 }
 
 // dryRunSubscription returns the items that a subscription with the definition in the body would
-// deliver. It neither creates a subscription nor advances an existing one.
+// deliver. It neither creates a subscription nor advances an existing one. It examines the
+// documents in the property Ids or, if there are none, the change feed from the position in the
+// property ChangeVector.
 func (h *handler) dryRunSubscription(r *web.Request) error {
 	size, err := r.IntParam("pageSize", dryRunItemsDefault)
 	if err != nil {
@@ -222,6 +226,9 @@ func readDryRunIDs(body jsondoc.Value) (ids []string, err error) {
 	return ids, nil
 }
 
+// writeSubscriptionDryRun writes the response of dryRunSubscription. An item that failed appears as
+// its document ID and its error (Exception). Scanned is the number of documents examined, and
+// Complete is true if there were no more to examine.
 func writeSubscriptionDryRun(r *web.Request, result *subscription.DryRun) {
 	r.Str(`{"Results":[`)
 	for i, item := range result.Items {

@@ -17,6 +17,9 @@ func getSubscriptionState(n *apitest.Node, name string) apitest.Response {
 	return n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"/state?name="+url.QueryEscape(name), "")
 }
 
+// Besides the basic requests, the test checks that creating the same subscription again succeeds
+// without a change, that a subscription without a name is named after its ID, and that
+// subscriptions survive when a client replaces the database record with an empty one.
 func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -71,6 +74,9 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 // The test observes a subscription's position through its lag, the number of documents that it has
 // yet to deliver. The property ChangeVector sets the position: "LastDocument" skips the existing
 // documents, "DoNotChange" keeps the position, and "" restarts from the beginning.
+//
+// At the end, CreateNew with an unknown ID and no name creates a subscription that has this ID,
+// 1000, as its name.
 func TestSubscriptions_AreUpdated(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -133,6 +139,9 @@ func TestSubscriptions_ConcurrentUpdatesAreNotLost(t *testing.T) {
 	}
 }
 
+// Clients that select a task by name may also send key=undefined, which must be ignored. If a
+// request has both a valid ID and another name ("other"), the ID selects the subscription, which
+// keeps its name.
 func TestSubscriptions_AreManagedThroughOngoingTaskRoutes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -155,6 +164,10 @@ func TestSubscriptions_AreManagedThroughOngoingTaskRoutes(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", fmt.Sprint(db, "/admin/tasks?type=Subscription&id=", id), "")
 }
 
+// The report of the import into db2 must note that "a" starts from the beginning, because its
+// position belongs to db1, and that "hook" was disabled, because it has a webhook. When "a" is
+// deleted from db1 and imported there again, it starts at its exported position. A subscription
+// with an invalid query is skipped.
 func TestSubscriptions_AreExportedAndImported(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -13,10 +13,12 @@ import (
 )
 
 // taskStatusResponse is the JSON form of a task's status. Owner is the node that should run the
-// task, and Holder is the node that claimed it in Term and has not released it yet. Key is a hash
+// task. Holder is the node that has claimed the task and has not released it yet. Term is the Raft
+// log index of the entry that last claimed or restarted the task (see state.Task). Key is a hash
 // that identifies the task, and from which its owner is computed. Seekable is true if the task can
 // restart from a position, not only from the beginning. The embedded ongoingStatusResponse is nil
-// unless the task is an ongoing task.
+// unless the task is a state.OngoingTask: an ETL task, a queue sink, or replication with another
+// cluster.
 type taskStatusResponse struct {
 	Database, Name, Kind string
 	Key                  uint64

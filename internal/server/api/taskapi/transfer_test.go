@@ -22,6 +22,10 @@ import (
 // describeDatabase returns the entire content of a database, one line per item. It omits etags and
 // change vectors, which differ in a copy. It also fails the test if the store's consistency check
 // finds a problem.
+//
+// The first word of a line names its item. A "version" is one version of a document in conflict, an
+// "entry" belongs to a time series, "deleted" is the last revision of a deleted document, and a
+// "value" is a compare-exchange value.
 func describeDatabase(n *apitest.Node, name string) []string {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), name)
@@ -419,6 +423,10 @@ func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 
 // TestTransfer_IncludesDeletedRanges checks that deleted time series ranges are transferred before
 // the entries, so that entries written after the deletion survive.
+//
+// Both databases start with entries at the minutes 1, 2 and 3. In db1, everything from minute 2 on
+// is deleted, and the entry at minute 3 is written again. The export gives the start of that range
+// in Unix milliseconds.
 func TestTransfer_IncludesDeletedRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

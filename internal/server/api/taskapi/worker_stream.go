@@ -97,8 +97,9 @@ func (s *workerStream) run(ctx context.Context) error {
 }
 
 // deliverBatch waits for the next batch and sends it. Unless the worker acknowledges explicitly,
-// deliverBatch then acknowledges the batch itself. It is not an error if the batch has expired by
-// then; the stream continues.
+// deliverBatch then acknowledges the batch itself. By then the time allowed for an acknowledgment,
+// the visibility timeout, may have passed, so that the batch will be delivered again. That is not
+// an error; the stream continues.
 func (s *workerStream) deliverBatch(ctx context.Context) error {
 	batch, err := s.worker.Next(ctx) // waits until the previous batch is acknowledged
 	if err != nil {
@@ -239,6 +240,11 @@ func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc
 
 // writeCloseLine appends a final line with the reason why the stream ended, unless the worker has
 // already disconnected.
+//
+// CanReconnect is false if the subscription does not exist, is invalid or is in use by another
+// worker, or if a *subscription.ClosedError forbids reconnecting. Url is the node to connect to
+// instead, if another node owns the subscription. NoDocsLeft marks a stream that ended because the
+// worker had caught up and had asked to be disconnected then.
 func (h *handler) writeCloseLine(r *web.Request, reason error) {
 	if errors.Is(reason, errWorkerDisconnected) || r.HTTP.Context().Err() != nil {
 		return

@@ -19,7 +19,8 @@ import (
 
 // nextBatch returns the next batch of a subscription. It first acknowledges the previous batch if
 // the parameter "ack" has the ID of that batch. It waits for documents for at most the duration in
-// the parameter "wait", and responds with 204 if there are none.
+// the parameter "wait", and responds with 204 if there are none. Without "wait", it sets the option
+// CloseWhenNoDocsLeft, which makes the poll return at once if there is nothing to deliver.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := readWorkerOptions(r)
 	if err != nil {
@@ -185,6 +186,9 @@ func readWorkerOptions(r *web.Request) (opts subscription.WorkerOptions, err err
 	return opts, err
 }
 
+// readExplicitAck reads the parameter "ack" of a stream, and reports whether the worker
+// acknowledges each batch itself ("explicit"). By default ("sent"), the server acknowledges a batch
+// once it has sent it. In nextBatch, the parameter of the same name holds a batch ID instead.
 func readExplicitAck(r *web.Request) (bool, error) {
 	text := r.Params.Get("ack")
 	explicit := strings.EqualFold(text, "explicit")

@@ -14,9 +14,10 @@ import (
 
 const workersPath = "/databases/db1/subscriptions/"
 
-// With Retries set to 1, the documents a and b become dead letters at their first failure. The
-// document c succeeds, so discarding a and c counts only one. nameParam is the subscription's name
-// "a/ %", URL-encoded and in upper case.
+// Retries is the number of failed deliveries after which a document becomes a dead letter. It is 1
+// here, so the documents a and b become dead letters at their first failure. The document c
+// succeeds, so discarding a and c counts only one. nameParam is the subscription's name "a/ %",
+// URL-encoded and in upper case.
 func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -58,6 +59,8 @@ func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", workersPath+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
 }
 
+// The receiver responds to the first request with 410 Gone, which must disable the subscription.
+// Once the subscription is resumed, the receiver must get a second request.
 func TestWebhook_IsDisabledByGoneResponse(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int64

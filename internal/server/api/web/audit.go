@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// The URL parameters and body properties that identify the target of a request. Other values may be
-// secrets, and are kept out of the audit log.
+// The target of an audit entry describes what the request acts on, such as "name=Shop". These are
+// the URL parameters and body properties that go into it. Other values may be secrets, and are kept
+// out of the audit log.
 var (
 	targetParams = strings.Fields("name configurationName transformationName thumbprint database collection " +
 		"collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId " +
@@ -27,7 +28,10 @@ var (
 // auditedBodyBytesMax limits the bodies that are parsed a second time to find their target.
 const auditedBodyBytesMax = 4 << 20
 
-// AuditEntry returns an audit entry with the caller, the route and the target of r.
+// AuditEntry returns an audit entry with the caller, the route and the target of r. The target
+// consists of the database in the path and the URL parameters that identify what r acts on (see
+// targetParams). Of the parameter "url" it has only the scheme and host, because the rest may be
+// secret.
 func (r *Request) AuditEntry() audit.Entry {
 	entry := audit.Entry{
 		Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path,

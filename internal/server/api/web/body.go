@@ -65,7 +65,8 @@ func (r *Request) receiveBody(buf []byte) ([]byte, error) {
 	return r.readSized(body, buf)
 }
 
-// BodyStream returns a reader of the body that has no size limit.
+// BodyStream returns a reader of the decompressed body. The reader has no size limit and no idle
+// timeout.
 func (r *Request) BodyStream() (io.Reader, error) {
 	if r.Body == nil {
 		return strings.NewReader(""), nil
@@ -115,7 +116,8 @@ func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	}
 }
 
-// ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of buf.
+// ReadAll reads in, which is the body or a part of it, to its end. More than r.BodyBytesMax() bytes
+// are an error. ReadAll reuses the memory of buf.
 func (r *Request) ReadAll(in io.Reader, buf []byte) ([]byte, error) {
 	data, limit := buf[:0], r.BodyBytesMax()
 	if cap(data) < bodyInitialBytes {
@@ -288,7 +290,8 @@ func (r *Request) DecodeBody(dst any, want string) error {
 	return nil
 }
 
-// OptionalArrayField returns an array field of v, or an empty value if it is absent.
+// OptionalArrayField returns an array field of v, or the zero Value, which has no items, if the
+// field is absent.
 func OptionalArrayField(v jsondoc.Value, name string) (jsondoc.Value, error) {
 	f, ok := v.Field(name)
 	if !ok || f.Kind() == jsondoc.Null {
@@ -300,7 +303,8 @@ func OptionalArrayField(v jsondoc.Value, name string) (jsondoc.Value, error) {
 	return f, nil
 }
 
-// StringsField returns a field of v that is an array of non-empty strings.
+// StringsField returns a field of v that is an array of non-empty strings, or nil if the field is
+// absent.
 func StringsField(v jsondoc.Value, name string) ([]string, error) {
 	list, err := OptionalArrayField(v, name)
 	if err != nil {

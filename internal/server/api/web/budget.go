@@ -22,7 +22,8 @@ type RequestBudget struct {
 }
 
 // NewParseBudget returns the budget for large bodies, which take many times their length in memory
-// while they are parsed and written. A request acquires memory from it only after its body has
+// while they are parsed and written to the database. The budget counts the lengths of the bodies,
+// not that memory; see LargeBodyBytes. A request acquires its share only after its body has
 // arrived, so a slow client delays no other request.
 func NewParseBudget(memoryBytes int64) *RequestBudget {
 	return &RequestBudget{capacity: max(memoryBytes/parseMemoryShare, LargeBodyBytes), released: make(chan struct{})}
@@ -90,11 +91,6 @@ func (r *Request) ReserveParseMemory(n int) (err error) {
 	return err
 }
 
-// A request body occupies memory before it is parsed. The bodies of all requests share the receive
-// budget, a fraction of the server's memory. A body that needs more than is free waits for other
-// requests to finish. The wait has a timeout, after which the request is rejected, because several
-// growing bodies may be waiting for each other.
-
 // BodyBytesMax returns the size of the largest body that this node accepts: the constant
 // BodyBytesMax, or less on a node with little memory (see NewReceiveBudget).
 func (r *Request) BodyBytesMax() int64 {
@@ -106,6 +102,11 @@ func (r *Request) BodyBytesMax() int64 {
 
 // NewReceiveBudget returns the budget for bodies that are being received. A memoryBytes of 0 means
 // a machine with ample memory.
+//
+// A request body occupies memory before it is parsed. The bodies of all requests share the receive
+// budget, a fraction of the server's memory. A body that needs more than is free waits for other
+// requests to finish. The wait has a timeout, after which the request is rejected, because several
+// growing bodies may be waiting for each other.
 func NewReceiveBudget(memoryBytes int64) *RequestBudget {
 	bodyMax := int64(BodyBytesMax)
 	if memoryBytes > 0 {

@@ -13,7 +13,9 @@ type Dispatcher interface {
 	StatusFor(err error) ErrorStatus
 }
 
-// ErrorStatus is the HTTP status code and the exception type that report an error to a client.
+// ErrorStatus is the HTTP status code and the exception type that report an error to a client. The
+// exception type is the property Type of the error response: the name of an exception class, by
+// which the RavenDB clients distinguish errors.
 type ErrorStatus struct {
 	Code int
 	Type string

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Most requests are read completely before the response is sent. A request whose body may be
-// unbounded can get its response while the client is still sending, or is waiting with the body
-// open.
+// Most requests are read completely before the response is sent. A request with a body of any
+// length, such as a bulk insert, can get its response earlier: while the client is still sending,
+// or while the client keeps the body open until it has seen the response.
 
 // RespondEarly sends the response while the client may still be sending. It enables full duplex,
 // because net/http would otherwise consume the rest of the body first. The caller must then call

@@ -42,7 +42,7 @@ type Env struct {
 	sockets    chan struct{} // holds an element for each open WebSocket
 }
 
-// NewEnv returns the environment for s. The caller must set Dispatcher.
+// NewEnv returns the Env for the handlers of s. The caller must set Dispatcher.
 func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 	return &Env{
 		Server:        s,
@@ -80,7 +80,7 @@ func (env *Env) LockConfiguration(r *Request) error {
 // UnlockConfiguration releases the lock that LockConfiguration took.
 func (env *Env) UnlockConfiguration() { <-env.configLock }
 
-// WaitIndex waits until this node has applied the Raft log up to index, for at most
+// WaitRaftIndex waits until this node has applied the Raft log up to index, for at most
 // raftIndexWaitMax.
 func (env *Env) WaitIndex(r *Request, index uint64) error {
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), raftIndexWaitMax)

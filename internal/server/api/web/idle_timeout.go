@@ -98,7 +98,7 @@ func (w *IdleTimeoutWriter) watchProgress(control *http.ResponseController, conn
 
 // extendDeadline restarts the idle timeout. Another goroutine may have called SetDeadline just
 // before, to end the write. extendDeadline would have overwritten that deadline, so it checks
-// afterwards, and in that case expires the deadline.
+// afterwards, and in that case sets a deadline in the past, which makes the write fail at once.
 func (w *IdleTimeoutWriter) extendDeadline(control *http.ResponseController) {
 	// SetWriteDeadline fails only for writers that do not support deadlines, which never block.
 	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout))

@@ -26,9 +26,9 @@ const (
 	// encodingsMax limits how many times a body may be compressed, because each encoding needs its
 	// own decoder.
 	encodingsMax = 2
-	// writeChunkBytes is the amount of a response that is written at a time. unwatchedChunkBytes
-	// replaces it if the send queue cannot be inspected, so that a completed write is the only sign
-	// of the client's progress.
+	// writeChunkBytes is the amount of a response that is written at a time. If the kernel's send
+	// queue cannot be inspected, a completed write is the only sign of the client's progress, so
+	// the smaller unwatchedChunkBytes is used instead.
 	writeChunkBytes     = 256 << 10
 	unwatchedChunkBytes = 16 << 10
 	// trackedBytesMin is the size from which a buffered response counts against the response

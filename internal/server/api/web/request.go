@@ -49,8 +49,10 @@ type Request struct {
 
 	// token of the leased snapshot to read (SnapshotHeader); empty for the newest state
 	SnapshotToken string
-	Tx            *storage.ReadTx         // the transaction that inner requests share; otherwise nil
-	QueryIndex    *executor.IndexSnapshot // the index opened for an inner query; otherwise nil
+	Tx            *storage.ReadTx // the transaction that inner requests share; otherwise nil
+	// QueryIndex is the snapshot of the query's index, if this is an inner request that runs a
+	// query and multi_get has opened that snapshot in advance. Otherwise it is nil.
+	QueryIndex *executor.IndexSnapshot
 }
 
 // NotModified sets the ETag of the response. If the client already has that version, it also sets
@@ -120,8 +122,8 @@ func (r *Request) IsAnonymous() bool { return !r.Caller.May(access.AnyUser, "") 
 // Headers of retryable writes; see ADR 0060. WriteIDHeader carries the ID that makes a write safe
 // to retry, and TriedHeader the tags of the nodes that may have received that write already. The
 // response has the write's position, a single change vector entry, in PositionHeader. To read its
-// own writes, a client sends such positions in AfterHeader, and the node waits until it has
-// replicated that far.
+// own writes, a client sends such positions in AfterHeader, and the node waits until its replica
+// has received the writes up to these positions.
 const (
 	WriteIDHeader  = "Rookery-Write-Id"
 	TriedHeader    = "Rookery-Tried-Nodes"

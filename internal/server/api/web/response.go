@@ -22,8 +22,9 @@ const FlushBytes = 256 << 10
 const nonBlockingWriteBytes = 16 << 10
 
 // corkBytes is the size from which Send corks the connection (see cork). From this size on,
-// net/http passes a response to the kernel in at least two writes, which corking merges. It also
-// leaves no part of the response in its own buffer, to be written after the cork is removed.
+// net/http passes a response to the kernel in at least two writes, which corking merges. At this
+// size net/http also keeps no part of the response in its own buffer, from which that part would be
+// written only after the cork is removed.
 const corkBytes = 8 << 10
 
 // PooledBytesMax is the capacity of the largest buffer that is kept for reuse.
@@ -123,8 +124,8 @@ func (r *Response) FlushIfFull() error {
 // flushBuffer writes Buf to the client and empties it.
 //
 // The response is read from a snapshot, which retains memory and disk space while the write blocks.
-// Therefore a client is disconnected if it reads nothing, or if it has kept the snapshot waiting
-// for a long time and other requests need the memory.
+// Therefore a client is disconnected if it reads nothing, or if the response has waited for the
+// client for more than slowReaderWaitMax in total and other requests need the memory.
 func (r *Response) flushBuffer() error {
 	defer r.trackMemory(len(r.Buf))()
 	r.registerSnapshotHolder()
@@ -168,10 +169,12 @@ func (r *Response) writeChunks(data []byte) error {
 	return nil
 }
 
-// Interrupt aborts a write that is waiting for the client. It may be called from any goroutine.
+// Interrupt aborts a write that is waiting for the client, by setting a write deadline in the past.
+// Later writes fail too, until Resume is called. Interrupt may be called from any goroutine.
 func (r *Response) Interrupt() {
 	if r.Writer != nil {
-		_ = r.TimeoutWriter.SetDeadline(time.Unix(1, 0)) // fails only for writers without deadlines, which never block
+		// fails only for writers without deadlines, which never block
+		_ = r.TimeoutWriter.SetDeadline(time.Unix(1, 0))
 	}
 }
 
@@ -248,8 +251,8 @@ func (r *Response) WriteHeader(length int) {
 	r.Writer.WriteHeader(r.Status)
 }
 
-// FlushBuf is like FlushIfFull, for code that appends to its own slice of Buf. It returns the slice
-// to continue with.
+// FlushSliceIfFull is like FlushIfFull, for code that appends to its own slice of Buf. It returns
+// the slice to continue with.
 func (r *Response) FlushBuf(body []byte) ([]byte, error) {
 	r.Buf = body
 	err := r.FlushIfFull()

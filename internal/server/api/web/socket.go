@@ -14,10 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ServeWebSocket upgrades r to a WebSocket, and calls write while read runs in a second goroutine.
-// The context of both functions is canceled when read returns, and write must then return too. read
-// returns the connection's error if the client has disconnected, or a *CloseError to send to the
-// client.
+// ServeWebSocket upgrades r to a WebSocket, and calls the function write while the function read
+// runs in a second goroutine. When read returns, the context of both functions is canceled, and
+// write must return too. The result of read is the connection's error if the client has
+// disconnected, or a *CloseError to send to the client.
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
 // error response; after the upgrade, the connection is closed.
@@ -101,8 +101,8 @@ func CheckSocketRequest(r *Request) error {
 	return nil
 }
 
-// OriginError reports a request from a page of another origin. What is the refused action, as a
-// verb phrase that Host completes, such as "sign in to".
+// OriginError reports a request from a page of another origin. The field What names the refused
+// action, as a verb phrase that Host completes, such as "sign in to".
 type OriginError struct{ What, Origin, Host string }
 
 func (e *OriginError) Kind() fault.Kind { return fault.Forbidden }

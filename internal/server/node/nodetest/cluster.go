@@ -17,7 +17,8 @@ func (n *Node) CreateToken(body string) string {
 }
 
 // StartJoining starts a node in dir that joins the cluster of n with token. It does not wait for
-// the join to finish. If change is not nil, it modifies the node's options.
+// the join to finish. If change is not nil, it modifies the node's options. Tests also use it to
+// restart a node that has joined before; token may then be empty.
 func (n *Node) StartJoining(dir, token string, change func(*node.Options), settings ...string) *Node {
 	n.tb.Helper()
 	other, err := TryStart(n.tb, dir, change, append(settings, "--Cluster.Join="+n.URL, "--Cluster.Token="+token)...)
@@ -26,8 +27,8 @@ func (n *Node) StartJoining(dir, token string, change func(*node.Options), setti
 	return other
 }
 
-// Grow adds count nodes to the cluster of n, and returns n followed by the new nodes. It waits
-// until every node sees that all nodes are voters and have reported their certificates.
+// Grow adds count nodes to the cluster of n, and returns n followed by the new nodes. It calls
+// AwaitVoters on every node, so all nodes are voters when it returns.
 func (n *Node) Grow(count int) []*Node {
 	n.tb.Helper()
 	nodes, token := []*Node{n}, n.CreateToken("{}")
@@ -40,8 +41,8 @@ func (n *Node) Grow(count int) []*Node {
 	return nodes
 }
 
-// AwaitVoters waits until n knows of count voters, and knows that all nodes have a current
-// certificate.
+// AwaitVoters waits until n knows of count voters, and knows that every node has a certificate from
+// the CA that currently signs the cluster's certificates.
 func (n *Node) AwaitVoters(count int) {
 	n.tb.Helper()
 	n.Await("all nodes vote", func() bool {

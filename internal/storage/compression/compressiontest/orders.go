@@ -40,7 +40,8 @@ func (o *Orders) Next() []byte {
 	return []byte(b.String())
 }
 
-// randomWord returns one of the era's 64 words at random.
+// randomWord returns one of the era's 64 words at random. Their word numbers start at 100, which
+// keeps them apart from the numbers of the field names.
 func (o *Orders) randomWord() string { return o.makeWord(100+o.random.IntN(64), 2) }
 
 // fieldName returns the era's nth field name.

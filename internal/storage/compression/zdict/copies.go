@@ -125,9 +125,9 @@ func decodeBody(body []byte) (Copies, error) {
 	return c, nil
 }
 
-// MergeCopies returns the union of a and b in ID order. The two files can differ only after a crash
-// between their writes. For an ID that both contain, the argument with the higher Next takes
-// precedence, and a wins a tie.
+// MergeCopies returns the union of its arguments in ID order. The two files can differ only after a
+// crash between their writes. For an ID that both contain, the argument with the higher Next takes
+// precedence; if the values of Next are equal, the first argument does.
 func MergeCopies(a, b Copies) Copies {
 	if b.Next > a.Next {
 		a, b = b, a

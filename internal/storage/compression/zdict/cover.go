@@ -81,8 +81,10 @@ func newCover(samples [][]byte) *cover {
 	return c
 }
 
-// bestSegment returns the highest-scoring segment of text[from:to], and zeroes the counts of its
-// substrings. It returns nil if no segment has a positive score.
+// bestSegment returns the segment of text[from:to] with the highest score, and zeroes the counts of
+// its substrings. A segment is a stretch of at most segmentBytes bytes, and its score is the sum of
+// c.counts over its distinct substrings. bestSegment returns nil if no segment has a positive
+// score.
 func (c *cover) bestSegment(from, to, segmentBytes int) []byte {
 	windowLen := segmentBytes - coverStringBytes + 1 // number of substrings in a segment
 	begin, score := from, uint64(0)

@@ -13,10 +13,12 @@ import (
 // It pools a few zstd decoders, each of which takes about as much memory as the dictionary. Once
 // the pool is warm, decoding does not allocate if dst is large enough.
 type Decoder struct {
-	id          uint32
-	dictionary  []byte // the dictionary, or nil for none
-	idle        chan *decoderState
-	wipe        bool
+	id         uint32
+	dictionary []byte // the dictionary, or nil for none
+	idle       chan *decoderState
+	wipe       bool
+	// scrubFrames caches the dummy zstd frames that decoderState.scrub decodes to overwrite zstd's
+	// buffers. It is used only if wipe is set.
 	scrubFrames scrubFrames
 }
 

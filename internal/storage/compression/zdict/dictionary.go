@@ -8,14 +8,17 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// A Dictionary is an immutable zstd dictionary for the values of one name.
+// A Dictionary is an immutable zstd dictionary, trained on a group of similar values, such as the
+// documents of one collection.
 type Dictionary struct {
 	ID      uint32    // starts at 1 and is never reused within an environment
-	Name    string    // what it was trained for, such as a collection; at most NameBytesMax long
+	Name    string    // names the group of values, such as a collection; at most NameBytesMax long
 	Trained time.Time // in UTC, with millisecond precision
 	Samples uint32    // number of values that it was trained on
-	Ratio   float64   // raw size divided by stored size on held-out samples; stored in thousandths
-	Bytes   []byte    // in zstd's format, from 1 to DictionaryBytesMax long
+	// Ratio is the uncompressed size divided by the stored size, measured on samples that were
+	// excluded from training. It is stored in thousandths.
+	Ratio float64
+	Bytes []byte // in zstd's format, from 1 to DictionaryBytesMax long
 }
 
 // AppendDictionary appends the encoded record of d to dst.

@@ -8,7 +8,7 @@ import (
 
 // CorruptError reports bytes that are not a valid encoding.
 type CorruptError struct {
-	What   string // the affected object: a value, a dictionary or a file of copies
+	What   string // the affected object: a value, a dictionary, or a file of dictionary copies (see Copies)
 	Reason string
 }
 
@@ -26,10 +26,10 @@ func (e *UnknownDictionaryError) Error() string {
 	return fmt.Sprintf("value was compressed with dictionary %d, which is missing", e.ID)
 }
 
-// SealedError reports an encrypted file of copies that was read without a Sealer (Sealed is true),
-// or an unencrypted one that was read with a Sealer (Sealed is false). The unencrypted file is
-// rejected so that write access to an encrypted environment's directory is not enough to inject
-// dictionaries.
+// SealedError reports an encrypted file of dictionary copies (see Copies) that was read without a
+// Sealer (Sealed is true), or an unencrypted one that was read with a Sealer (Sealed is false). The
+// unencrypted file is rejected so that write access to an encrypted environment's directory is not
+// enough to inject dictionaries.
 type SealedError struct{ Sealed bool }
 
 func (*SealedError) Kind() fault.Kind { return fault.Forbidden }
@@ -41,7 +41,8 @@ func (e *SealedError) Error() string {
 	return "copies of dictionaries are not encrypted, as those of an encrypted environment must be"
 }
 
-// NewerFormatError reports a dictionary, or a file of copies, that was written by a newer release.
+// NewerFormatError reports a dictionary, or a file of dictionary copies, that was written by a
+// newer release.
 type NewerFormatError struct {
 	What            string
 	Found, Readable uint32 // the version found, and the newest one supported

@@ -11,7 +11,8 @@ import (
 // must not overlap dst.
 //
 // EncodeFast uses no dictionary, takes about a fifth of the time of an Encoder, and saves about
-// half as much. It is meant for long values for which compression was not explicitly requested.
+// half as much. It is meant for long values, which are worth this cheap compression even if the
+// user has not enabled compression for them.
 func EncodeFast(dst, value []byte) []byte {
 	if len(value) < CompressBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)

@@ -1,6 +1,7 @@
 package zdict
 
-// A stored value has one of these formats. All formats in this file are also documented in
+// A stored value has one of three formats: plain, compressed (with zstd, by an Encoder), or fast
+// (compressed with S2, by EncodeFast). All formats in this file are also documented in
 // docs/format/compression.md.
 //
 //	plain       off  bytes  field
@@ -27,8 +28,8 @@ const (
 	kindFast       = 0xC2
 )
 
-// A dictionary record, as package compression stores it in the environment, and as it appears in a
-// file of copies. Integers are little-endian.
+// A dictionary record is an encoded Dictionary, as package compression stores it in the
+// environment, and as it appears in a file of copies (see below). Integers are little-endian.
 //
 //	off  bytes  field
 //	  0      1  version, 1
@@ -36,7 +37,7 @@ const (
 //	  4      4  ID, from 1
 //	  8      8  training time in Unix milliseconds, signed
 //	 16      4  number of training samples
-//	 20      4  ratio measured at training, in thousandths
+//	 20      4  compression ratio measured at training, in thousandths
 //	 24      4  length of the name
 //	 28      4  length of the dictionary
 //	 32      8  checksum: XXH3-64 of all other bytes
@@ -56,7 +57,8 @@ const (
 	recordHeaderBytes  = 40
 )
 
-// A file of copies. Integers are little-endian.
+// A file of copies holds a backup copy of every dictionary of an environment; see Copies. Integers
+// are little-endian.
 //
 //	off  bytes  field
 //	  0      8  magic "rookdict"
@@ -64,7 +66,7 @@ const (
 //	 12      4  flags: 1 = the body is encrypted
 //	 16      8  stored length of the body
 //	 24      8  checksum: XXH3-64 of all other bytes
-//	 32      …  body: next ID (4), number of dictionaries (4),
+//	 32      …  body: next dictionary ID (4), number of dictionaries (4),
 //	            then for each the length of its record (4) and the record
 //
 // An encrypted body is the output of the environment's Sealer, with bytes 0 to 15 as associated

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// trainDictionary returns a dictionary that is trained on generated orders with Era 0. Its Ratio is
-// truncated to thousandths, so that it survives encoding unchanged.
+// trainDictionary returns a dictionary that is trained on generated orders with the default
+// vocabulary (Orders.Era is 0). Its Ratio is truncated to thousandths, so that it survives encoding
+// unchanged.
 func trainDictionary(t testing.TB, id uint32) zdict.Dictionary {
 	t.Helper()
 	got, err := zdict.Train(id, compressiontest.NewOrders(1).Many(512), nil)

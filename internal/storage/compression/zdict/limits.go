@@ -7,9 +7,9 @@ const (
 	// CompressBytesMin is the shortest value that is compressed. For a shorter one, the header and
 	// the time to call the compressor cost more than compression can save.
 	CompressBytesMin = 64
-	// DictionaryValueBytesMax is the longest value that is compressed with a dictionary. Longer
-	// values have enough internal redundancy, and the encoder would have to clear all its tables
-	// after each one.
+	// DictionaryValueBytesMax is the longest value that should be compressed with a dictionary.
+	// Longer values have enough internal redundancy, and the encoder would have to clear all its
+	// tables after each one. Encoder does not check this limit; package compression applies it.
 	DictionaryValueBytesMax = 32 << 10
 	// RawBytesMax is the longest value that is compressed, and the largest decompressed size that a
 	// header may declare. Longer values are stored plain, because reading them would need a
@@ -23,7 +23,7 @@ const (
 	DictionaryBytesMax = 1 << 20
 	// NameBytesMax is the maximum length of Dictionary.Name.
 	NameBytesMax = 512
-	// CopiesBytesMax is the largest file of copies that can be read.
+	// CopiesBytesMax is the largest file of dictionary copies (see Copies) that can be read.
 	CopiesBytesMax = 1 << 30
 
 	// SampleBytesMax limits how much of one value is used for training, so that long values do not

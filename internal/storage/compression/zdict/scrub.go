@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// zstd keeps parts of recent values in internal buffers that this package cannot reach. To erase
-// them, the package makes zstd process a dummy text that fills every buffer at least as far as the
-// values did.
+// zstd keeps parts of recent values in internal buffers that this package cannot reach, but the
+// plaintext of an encrypted database must not linger in memory. To erase these parts, the package
+// makes zstd process a dummy text that fills every buffer at least as far as the values did.
 
 // Scrub overwrites the remains of values in the encoder's buffers.
 func (e *Encoder) Scrub() {

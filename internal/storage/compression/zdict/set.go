@@ -1,8 +1,8 @@
 package zdict
 
 // A Set decompresses values for any of its dictionaries. It is meant for tools that have a backup
-// file of the dictionaries (see Copies), but no open storage environment. The compression service
-// uses a bounded cache instead.
+// file of the dictionaries (see Copies), but no open storage environment. With an open environment,
+// compression.Service uses a bounded cache of decoders instead.
 //
 // Once all calls to Add are done, Append is safe for concurrent use.
 type Set struct {

@@ -41,7 +41,9 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 	}
 	raw, currentBytes := measure(currentEncoder, heldOut)
 	var best TrainResult
-	// Short segments suit varied values, and long segments suit uniform ones, so try both.
+	// A dictionary's content is assembled from segments, which are pieces of the samples (see
+	// coverContent). Short segments suit varied values, and long segments suit uniform ones, so try
+	// both.
 	for _, segmentBytes := range []int{256, 1024} {
 		t, err := trainWithSegmentSize(id, trainingSet, heldOut, segmentBytes)
 		if err != nil {

@@ -10,8 +10,9 @@ type Header struct {
 	RawBytes   int    // uncompressed length of the value
 }
 
-// IsCompressed reports whether field is a compressed value. field is the part of a table row that
-// holds either a stored value or an encoded document.
+// IsCompressed reports whether field is a stored value that was compressed, by an Encoder or by
+// EncodeFast. field is the part of a table row that holds either a stored value or an encoded
+// document.
 func IsCompressed(field []byte) bool {
 	return len(field) > 0 && (field[0] == kindCompressed || field[0] == kindFast)
 }
@@ -43,6 +44,8 @@ func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 	}
 }
 
+// decodeCompressedHeader decodes the header of a value that was compressed with zstd. body starts
+// after the kind byte, and rest is the zstd blocks.
 func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	id, n := binary.Uvarint(body)
 	if n <= 0 || id > 1<<32-1 {
@@ -60,7 +63,7 @@ func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	return Header{Compressed: true, Dictionary: uint32(id), RawBytes: int(raw)}, body, nil
 }
 
-// appendHeader appends the header of a compressed value.
+// appendHeader appends the header of a value that was compressed with zstd and dictionary id.
 func appendHeader(dst []byte, id uint32, rawBytes int) []byte {
 	dst = append(dst, kindCompressed)
 	dst = binary.AppendUvarint(dst, uint64(id))

@@ -208,6 +208,9 @@ func secondFrame(t *testing.T) []byte {
 	return e.EncodeAll(make([]byte, 32<<20), nil)
 }
 
+// FuzzDecodeValue checks that any input either fails as corrupt, or decodes to exactly the length
+// that its header declares, without allocating much more. The last seed is a forged zstd value
+// (kind 0xC1, no dictionary) that declares 100 bytes, but whose only block expands to none.
 func FuzzDecodeValue(f *testing.F) {
 	d := trainDictionary(f, 1)
 	set, err := zdict.NewSet()

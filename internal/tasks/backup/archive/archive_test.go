@@ -22,9 +22,12 @@ var (
 	shopOwner = Owner{DatabaseID: "shop-id", Task: 7}
 	goodKey   = NewKey(&[KeyBytes]byte{1})
 	otherKey  = NewKey(&[KeyBytes]byte{2})
-	packings  = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
+	// packings has each compression, with and without encryption.
+	packings = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
 )
 
+// secretText is the content of the sample pages, records and streams. It must not be readable in an
+// encrypted file.
 const secretText = "the clear text of a document"
 
 func must[T any](v T, err error) T {
@@ -62,6 +65,8 @@ func samplePages(seed uint64, n int) []byte {
 	return b
 }
 
+// sampleRecord returns the record of transaction tx, committed tx seconds after noon. Its hash is
+// an arbitrary function of tx, so that consecutive records form a valid hash chain.
 func sampleRecord(tx storage.TxID) storage.LogRecord {
 	at := storage.LogPoint{Tx: tx, Hash: uint64(tx) * 31, Time: noon.Add(time.Duration(tx) * time.Second)}
 	return storage.LogRecord{LogPoint: at, Prev: uint64(tx-1) * 31, Bytes: fmt.Appendf(nil, "%s %d", secretText, tx)}
@@ -245,7 +250,8 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 	}
 }
 
-// The files a and b overlap. The damaged logs are, in order: one that lacks transaction 9, one that
+// The files a and b overlap. The first two logs are intact, and must yield the transactions 3 to 7,
+// and 3 to 5 with NotAfter. The damaged logs are, in order: one that lacks transaction 9, one that
 // ends before UpTo, one that does not continue the hash of After, and an unencrypted file in an
 // encrypted log.
 func TestLog_YieldsEachRecordOnceOrReportsDamage(t *testing.T) {
@@ -341,6 +347,9 @@ func TestList_AcceptsMovedChain(t *testing.T) {
 	}
 }
 
+// A part that was deleted must be reported as missing. Once it is stored again, it must not be,
+// even if the listing omits it (targettest.Stale). An error from the target must fail List, and not
+// count as damage.
 func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 	s := newSampleTarget(t, Packing{})
 	name := s.full.Documents.Parts[0].Name

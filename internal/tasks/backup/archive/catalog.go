@@ -39,7 +39,7 @@ type LogFolder struct {
 	Timeline *Timeline     // nil if the timeline file is missing or unreadable; the log can be restored without it
 	File     Object        // the timeline file; zero if there is none
 	Files    []LogFile     // sorted by First, then Last
-	Cluster  []ClusterFile // sorted by Index
+	Cluster  []ClusterFile // the files of cluster data, sorted by Index
 	// Faults lists the files whose size differs from the size in their name.
 	Faults []*DamagedError
 }
@@ -48,7 +48,7 @@ type LogFolder struct {
 type Unreadable struct {
 	ID   ID
 	Name string
-	// Timeline is true for a timeline file, and false for a manifest.
+	// IsTimelineFile is true for a timeline file, and false for a manifest.
 	Timeline bool
 	Err      error // *DamagedError, *KeyError or *NewerFormatError
 }
@@ -68,9 +68,9 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 	return list(ctx, t, key, func(string) bool { return true })
 }
 
-// ListOwn is like List, but includes only the folders that the task o created. A copy of such a
-// folder, in a subfolder or under another name, does not belong to the task, which must not count
-// it, add to it or delete it.
+// ListOwn is like List, but includes only the folders that were created by the backup task that
+// owner identifies. A copy of such a folder, in a subfolder or under another name, does not belong
+// to the task, which must not count it, add to it or delete it.
 func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
 	var lastFolder string // isOwn is cached for this folder, because the listing is grouped by folder
 	var isOwn bool
@@ -127,7 +127,8 @@ func list(ctx context.Context, t objstore.Target, key *Key, include func(name st
 	return &l.Catalog, nil
 }
 
-// add classifies one listed file by its name.
+// add classifies one listed file by its name. Each file of a backup, other than its manifest,
+// starts out as unclaimed; lister.claim removes it from that group if a manifest names it.
 func (l *lister) add(o objstore.Object) {
 	folder, base := parentFolder(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
@@ -193,6 +194,9 @@ func (f *LogFolder) add(o objstore.Object, base string) bool {
 	return true
 }
 
+// readMetadataFiles reads the manifests and timeline files with up to listFetchers goroutines, and
+// fills in l.Backups and l.Unreadable. Each goroutine stops at its first error from the target,
+// which it stores in its own element of failures.
 func (l *lister) readMetadataFiles(ctx context.Context, t objstore.Target, key *Key) error {
 	var wg sync.WaitGroup
 	failures := make([]error, min(listFetchers, len(l.metadataFiles)))
@@ -296,6 +300,8 @@ func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 	return true, r.Close()
 }
 
+// finish adds the files that no manifest has claimed to the catalog, and sorts all of the catalog's
+// lists.
 func (l *lister) sort() {
 	for _, group := range l.unclaimed {
 		if len(group.Files) > 0 {
@@ -312,8 +318,9 @@ func (l *lister) sort() {
 	}
 }
 
-// Log returns the shipped log of the named timeline, or nil. If there are several copies, it
-// returns the one that extends furthest, and among those the one with the most files.
+// Log returns the shipped log of the named timeline, or nil. If the target has several copies of
+// the timeline's folder, Log returns the one that extends furthest, and among those the one with
+// the most intact log files.
 func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	for _, log := range c.Logs {
 		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.rank(), best.rank()) > 0) {

@@ -1,11 +1,16 @@
 // Package archive defines the format of everything that a backup stores in a target (a folder, a
-// bucket or the like; see objstore.Target), and the names of those files:
+// bucket or the like; see objstore.Target), and the names of those files.
+//
+// A backup is either a snapshot, which copies the pages of a database, or a logical backup, which
+// exports its documents. A chain is a full backup and the incremental backups that build on it;
+// they share a folder. A task may also ship (upload) the database's journal records continuously.
+// That is the shipped log, and it has a folder for each Timeline. There are these kinds of files:
 //
 //   - A manifest describes one backup. Manifests and timeline files are JSON, and are together
 //     called metadata files.
 //   - A part holds pages of a snapshot.
 //   - A log file holds journal records. It belongs either to a snapshot, whose pages it makes
-//     consistent (Environment.Tail), or to the log that is shipped continuously for a Timeline.
+//     consistent (Environment.Tail), or to the shipped log.
 //   - A stream holds the export of a logical backup, or cluster data: the database's record,
 //     compare-exchange values and identities (see package clusterdata).
 //

@@ -9,7 +9,8 @@ import (
 // Damage is the way in which a file differs from what was written.
 type Damage string
 
-// The kinds of damage.
+// The kinds of damage. Changed covers any file that exists and is not merely cut short. The values
+// appear in error messages.
 const (
 	Missing   Damage = "missing"
 	Shortened Damage = "shortened"
@@ -33,6 +34,7 @@ func (e *DamagedError) Error() string {
 	return text
 }
 
+// newDamagedError returns a *DamagedError of the kind Changed.
 func newDamagedError(name, format string, args ...any) error {
 	return &DamagedError{Name: name, Damage: Changed, Detail: fmt.Sprintf(format, args...)}
 }

@@ -295,6 +295,8 @@ func (f *framer) write(b []byte) {
 	}
 }
 
+// flush encodes the pending input as one frame with the given flags, even if it is empty, and
+// appends that frame to f.out.
 func (f *framer) flush(flags byte) {
 	f.out, f.pending = f.appendFrame(f.out, f.pending, flags), f.pending[:0]
 }

@@ -29,6 +29,8 @@ func withChecksums(b []byte) []byte {
 	}
 }
 
+// FuzzPart fuzzes the decoding of a part. The seed parts contain page 1 and the pages 3 to 11, so
+// each input is described as a part with the range 1 to 11.
 func FuzzPart(f *testing.F) {
 	for _, packing := range []Packing{{S2, nil}, {Zstd, nil}, {S2, goodKey}} {
 		w := NewPartWriter(packing)

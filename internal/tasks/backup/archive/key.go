@@ -30,9 +30,9 @@ const (
 	wrapInfo = "rookery backup database key 1"
 )
 
-// Key is the user's encryption key for a backup. It stores only derived key material, so a database
-// key that is also used for backups does not stay on the heap. A nil *Key means no encryption. A
-// Key is safe for concurrent use.
+// Key is the user's encryption key for a backup. It stores only key material that is derived from
+// the user's key. That matters if the user's key is the database's own encryption key, which must
+// not stay on the heap. A nil *Key means no encryption. A Key is safe for concurrent use.
 type Key struct {
 	root [KeyBytes]byte
 	id   [crypt.MasterIDBytes]byte
@@ -88,7 +88,8 @@ func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	return nil
 }
 
-// fileCipher returns the cipher of one file. No two files have the same salt, so a nonce has to be
+// fileCipher returns the cipher of one file. Callers pass the file's header, up to its checksum, as
+// salt. That header contains random bytes, so each file has a key of its own, and a nonce has to be
 // unique only within a file.
 func (k *Key) fileCipher(a crypt.Algorithm, salt []byte) cipher.AEAD {
 	key := deriveKey(&k.root, salt, fileInfo)

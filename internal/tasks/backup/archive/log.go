@@ -81,8 +81,11 @@ type LogWriter struct {
 func NewLogWriter(p Packing) *LogWriter { return &LogWriter{packing: p} }
 
 // Add packs a record, which must directly follow the previous one in this file. It does not retain
-// the record's bytes. The times in the LogFile are passed through encodeTime and decodeTime, so
-// that they equal the times that a reader decodes.
+// the record's bytes. It returns a *TooLargeError beyond three quarters of FileBytesMax, which
+// leaves the rest for the overhead of packing.
+//
+// The times in the LogFile are passed through encodeTime and decodeTime, so that they equal the
+// times that a reader decodes.
 func (w *LogWriter) Add(r storage.LogRecord) error {
 	switch {
 	case len(r.Bytes) > FileBytesMax*3/4-w.rawBytes:
@@ -181,7 +184,7 @@ func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
 type Log struct {
 	After storage.LogPoint // the records begin after this point
 	Files []LogFile        // in order
-	UpTo  storage.TxID     // the last record
+	UpTo  storage.TxID     // the transaction ID of the last record
 	// NotAfter, if not zero, may end the range before UpTo. Only the last of Files is examined: its
 	// trailing records with a time later than NotAfter are cut off, except that its first record
 	// always remains.
@@ -204,7 +207,8 @@ func (l Log) yieldRecords(ctx context.Context, t objstore.Target, key *Key, yiel
 	if !l.Encrypted {
 		key = nil // the caller's key may be meant for another backup in the same target
 	}
-	// Find the end first: files overlap, so an earlier file can also have records beyond it.
+	// Determine the last transaction of the range before yielding any record. Files overlap, so an
+	// earlier file can also have records that NotAfter excludes.
 	if !l.NotAfter.IsZero() && len(l.Files) > 0 {
 		records, err := ReadLogFile(ctx, t, key, l.Files[len(l.Files)-1])
 		if err != nil {

@@ -45,9 +45,10 @@ type Manifest struct {
 	// Time is when the database was in the state that the backup contains. The writer of a snapshot
 	// must read the clock just before it calls storage.Export.Tail, so that no transaction after
 	// Documents.End is earlier than Time.
-	Time      time.Time
-	Finished  time.Time `json:",omitzero"`
-	KeepUntil time.Time `json:",omitzero"` // the end of the object lock
+	Time     time.Time
+	Finished time.Time `json:",omitzero"`
+	// end of the object lock: a target that supports locks keeps the files until then
+	KeepUntil time.Time `json:",omitzero"`
 
 	Encrypted         bool   // the files are encrypted with the user's key
 	DatabaseEncrypted bool   `json:",omitempty"`
@@ -61,8 +62,9 @@ type Manifest struct {
 	Export  *Stream       `json:",omitempty"` // logical backups only
 
 	Cluster *Stream `json:",omitempty"` // all cluster data, not a delta
-	// position of Cluster among the timeline's files of cluster data; comparable with
-	// ClusterFile.Index
+	// ClusterIndex is the clusterdata.Mark.Index of Cluster: a number that grows whenever the
+	// cluster data changes. Comparing it with ClusterFile.Index shows which files of cluster data
+	// in the shipped log are newer than this backup.
 	ClusterIndex uint64 `json:",omitempty"`
 
 	// Counts has the number of exported items of each kind. It is set only for logical backups.
@@ -122,8 +124,8 @@ func (m *Manifest) Name() string {
 	return m.nameWithSuffix(officialSuffix(m.Kind, m.Full(), m.Encrypted))
 }
 
-// FileName returns the name by which users and official clients know the backup, without its
-// folder: the name of a snapshot's manifest, or of a logical backup's export.
+// FileName returns the name by which users and RavenDB's official clients know the backup, without
+// its folder: the name of a snapshot's manifest, or of a logical backup's export.
 func (m *Manifest) FileName() string {
 	return string(m.ID) + officialSuffix(m.Kind, m.Full(), m.Encrypted)
 }
@@ -141,8 +143,9 @@ func (m *Manifest) TailName(f LogFile) string {
 	return m.nameWithSuffix(fmt.Sprintf("%s/%d-%d-%s%s", tailSuffix, f.First, f.Last, f.SHA256[:sumDigits], logSuffix))
 }
 
-// ClusterName returns the file name for m.Cluster. The name includes the file's hash, so that a
-// resumed backup can store newer data.
+// ClusterName returns the file name for m.Cluster. The name includes the file's hash. Files are
+// never overwritten, so without the hash a resumed backup could not store newer cluster data than
+// its interrupted attempt did.
 func (m *Manifest) ClusterName(s Stream) string {
 	return m.nameWithSuffix("." + s.SHA256[:sumDigits] + clusterSuffix)
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Owner identifies the backup task that writes a file. Only that task may delete it. Task is 0 for
-// one-time backups.
+// Owner identifies the backup task that writes a file; it is unrelated to the node that owns the
+// task. Only that task may delete the file. Task is the task's ID, or 0 for one-time backups.
 type Owner struct {
 	DatabaseID string // ID of the database group, which is the same on all nodes
 	Task       uint64
@@ -26,7 +26,7 @@ const (
 	// stampLayout is the format of the timestamp with which an ID begins. In the ID, the period is
 	// replaced by a dash.
 	stampLayout = "2006-01-02-15-04-05.000"
-	// databaseTagBytes is the length of the start of the owner tag, which identifies the database.
+	// databaseTagBytes is the length of the prefix of an owner tag that identifies the database.
 	databaseTagBytes = 6
 	// ownerTagBytes is the length of Owner.Tag.
 	ownerTagBytes = 10
@@ -95,7 +95,7 @@ func cutID(element string) (id ID, rest string, ok bool) {
 // The fixed parts of names; docs/format/backup.md shows the whole layout. The suffixes that begin
 // with a period end the names of files, and of a backup's subfolders. The suffixes that begin with
 // a dash mark a folder as a chain of snapshots, a chain of logical backups, or a timeline (see
-// folderName). For the names that official clients recognize, see officialSuffix.
+// folderName). For the names that RavenDB's official clients recognize, see officialSuffix.
 const (
 	logicalManifestSuffix = ".manifest"
 	pagesSuffix           = ".pages"
@@ -109,13 +109,14 @@ const (
 	readmeFile            = "README.txt"
 )
 
-// folderName returns the name of a chain's folder, in the form that official clients know. A
+// folderName returns the name of a chain's folder, in the form that RavenDB's clients know. A
 // timeline's folder is named the same way.
 func folderName(id ID, database, node, suffix string) string {
 	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, sanitizeName(database), sanitizeName(node), suffix)
 }
 
-// isOwnFolder reports whether folder has a name that o could have generated.
+// isOwnFolder reports whether folder has a name that the task identified by owner could have
+// generated.
 func isOwnFolder(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
 	return ok && id.BelongsTo(o) &&
@@ -134,7 +135,8 @@ func sanitizeName(name string) string {
 	return name[:min(len(name), databaseNameBytesMax)]
 }
 
-// officialSuffix returns the file name suffix by which official clients recognize a kind of backup.
+// officialSuffix returns the file name suffix by which RavenDB's official clients recognize a kind
+// of backup.
 func officialSuffix(kind Kind, full, encrypted bool) string {
 	suffix := ".ravendb-"
 	if encrypted {

@@ -40,7 +40,8 @@ func PutBytes(ctx context.Context, t objstore.Target, o Object, b []byte, keepUn
 }
 
 // PutVerified stores the file that o describes, reads it back and checks it against o. It returns a
-// *DamagedError if the target lost or changed the file.
+// *DamagedError if the target lost or changed the file. If keepUntil is not zero, a target that
+// supports object lock refuses to delete the file before that time.
 func PutVerified(ctx context.Context, t objstore.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
 	sum, err := hex.DecodeString(o.SHA256)
 	if err != nil || len(sum) != sha256.Size {

@@ -49,7 +49,7 @@ func (tl *Timeline) Start(now time.Time, random io.Reader) {
 // Name returns the name by which users and manifests refer to the timeline.
 func (tl *Timeline) Name() string { return tl.ID.Short() }
 
-// FileName returns the name of the file that Put stores.
+// FileName returns the name of the file that Put stores, including the timeline's folder.
 func (tl *Timeline) FileName() string { return join(tl.Folder, timelineFile) }
 
 // Put stores the timeline file and reads it back. If the file already exists, Put only checks that
@@ -108,7 +108,8 @@ type ClusterFile struct {
 }
 
 // PackCluster packs data as the file that f describes. It returns f with its Object filled in, and
-// the file's bytes.
+// the file's bytes. data may take up three quarters of FileBytesMax, which leaves the rest for the
+// overhead of packing.
 func (tl *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterFile, []byte, error) {
 	if len(data) > FileBytesMax*3/4 {
 		return f, nil, &TooLargeError{What: "bytes of cluster data", Max: FileBytesMax * 3 / 4}

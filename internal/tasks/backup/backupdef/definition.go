@@ -17,7 +17,8 @@ import (
 // KeyBytes is the length of a backup's encryption key.
 const KeyBytes = 32
 
-// The values of BackupType.
+// The values of BackupType. A logical backup exports the documents; RavenDB's name for it is simply
+// "Backup". A snapshot copies the pages of the database.
 const (
 	Logical  = "Backup"
 	Snapshot = "Snapshot"
@@ -37,7 +38,7 @@ type Task struct {
 	Name     string
 	Disabled bool
 	// MentorNode is the tag of the node that should run the task, if any. The name comes from
-	// official clients, and is unrelated to the mentor of a replica. If PinToMentorNode is set, no
+	// RavenDB's clients, and is unrelated to the mentor of a replica. If PinToMentorNode is set, no
 	// other node takes over.
 	MentorNode      *string
 	PinToMentorNode bool
@@ -58,8 +59,8 @@ type Definition struct {
 	FullBackupFrequency        *string
 	IncrementalBackupFrequency *string
 	TimeZone                   string `json:",omitempty"`
-	// Continuous makes the task ship the log continuously, which allows a restore to any point in
-	// time. It requires snapshots.
+	// Continuous makes the task upload the database's journal records soon after each commit. This
+	// continuous log allows a restore to any point in time. It requires the BackupType Snapshot.
 	Continuous bool
 
 	MaxBytesPerSec int64 `json:",omitempty"`

@@ -75,8 +75,9 @@ func (d *Definition) Privileges(old *Definition) []connection.Privilege {
 
 // InDatabase returns a server-wide definition, which applies to all databases, as the
 // administrators of one database see it. It appends folder, the database's subfolder, to the path
-// of each target. Besides the secrets of the targets, it redacts the details that only operators
-// may know: the arguments of scripts and the S3 access key.
+// of each target. Besides the secrets of the targets, it redacts the details that only the
+// operators of the whole server may know: the S3 access key, and the arguments of any program that
+// supplies a target's settings (objstore.Script).
 func (d Definition) InDatabase(folder string) Definition {
 	adaptTarget := func(dir *string, script **objstore.Script) {
 		if *script != nil && (*script).Arguments != "" {

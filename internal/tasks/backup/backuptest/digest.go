@@ -189,8 +189,9 @@ func (di *digester) addExtensions(id string, attachments []byte) {
 	}
 }
 
-// addAttachments reads and hashes the contents, because the stored hashes do not prove that the
-// contents are intact.
+// addAttachments adds the attachments in listJSON, the stored attachment list of a document or
+// revision. owner names that document or revision in the keys of the digest. addAttachments reads
+// and hashes the contents, because the stored hashes do not prove that the contents are intact.
 func (di *digester) addAttachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)
 	must(di.t, err)
@@ -210,6 +211,7 @@ func (di *digester) addAttachments(owner string, text []byte) {
 	}
 }
 
+// addTombstones adds the tombstones, and the deleted ranges of time series.
 func (di *digester) addTombstones() {
 	for tombstone, err := range di.store.Tombstones(di.tx, 0) {
 		must(di.t, err)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// Options returns the options for a small database. name is both the database's name and its
+// Options returns the options for a small database: its journals are small, and it trains a
+// compression dictionary after only a few documents. name is both the database's name and its
 // directory, and the replica ID is derived from it.
 func Options(fsys vfs.FS, name string) database.Options {
 	return database.Options{

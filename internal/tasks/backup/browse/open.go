@@ -97,7 +97,8 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 		return err
 	}
 	last := b.Env().LastCommit()
-	// When the log is cut off by time, the exact end is known only after reading it.
+	// If the restore point was requested by time, Log.NotAfter may have ended the replay within the
+	// last log file. The time of the last replayed commit is then known only now.
 	if b.Tx = last.Tx; !o.Path.Log.NotAfter.IsZero() && !last.Time.IsZero() {
 		b.Time = last.Time
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// pageReader reads the newest version of a page from the parts of a chain, and caches frames. It is
+// pageReader reads the newest version of a page from the parts (files of pages) of a full snapshot
+// and its incremental snapshots. It caches frames, the units in which a part is compressed. It is
 // safe for concurrent use.
 type pageReader struct {
 	ctx    context.Context //nolint:containedctx // the storage engine reads without one
@@ -20,13 +21,13 @@ type pageReader struct {
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
 	mu sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
-	// opened has the parts whose index has been fetched, by their position in parts.
+	// opened has the parts whose archive.PartIndex has been fetched, by their position in parts.
 	opened map[int]*openPart
 	frames map[frameID]*list.Element // elements of lru
 	lru    list.List                 // holds *frame values, most recently used first
 }
 
-// openPart is a part whose index has been fetched.
+// openPart is a part whose index, the table that locates its pages, has been fetched.
 type openPart struct {
 	*archive.PartIndex
 	nextFrame, readAhead int // the frame that follows the last fetch, and the size limit of that fetch in frames

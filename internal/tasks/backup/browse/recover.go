@@ -84,8 +84,9 @@ type recoverer struct {
 	batchBytes  int
 	guarded     []string          // IDs for Recovery.Guard
 	fullyQueued []*recoverCommand // documents whose last command is in batch
-	uploads     *database.Uploads
-	// contents holds the attachment contents that were uploaded for the batch, by their hash in the
+	// uploads stages the contents of attachments in dst, before commands attach them.
+	uploads *database.Uploads
+	// contents holds the attachment contents that were staged for the batch, by their hash in the
 	// backup.
 	contents map[blob.Hash]*bundle.Content
 }
@@ -150,7 +151,9 @@ func (r *recoverer) readLiveDocument(id string) (exists bool, attached []bundle.
 	return exists, attached, err
 }
 
-// upload copies the content of an attachment ahead of the transaction that attaches it.
+// stageContent copies the content of an attachment from the backup to dst, ahead of the transaction
+// that attaches it. The bytes that stay in memory until then (bundle.Content.Rest) count toward the
+// size of the batch.
 func (r *recoverer) upload(ctx context.Context, h blob.Hash) error {
 	if r.contents[h] != nil {
 		return nil
@@ -170,7 +173,7 @@ func (r *recoverer) upload(ctx context.Context, h blob.Hash) error {
 	return err
 }
 
-// lookUpContent returns the uploaded content with hash h. It serves as a bundle.ContentLookup.
+// lookUpContent returns the staged content with hash h. It serves as a bundle.ContentLookup.
 func (r *recoverer) lookUpContent(h blob.Hash) (bundle.Content, bool) {
 	if c := r.contents[h]; c != nil && c.Hash == h {
 		return *c, true

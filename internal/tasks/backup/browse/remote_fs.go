@@ -26,13 +26,13 @@ type remoteFS struct {
 	mu sync.RWMutex // guards the fields below
 	// size is the length of the data file as the storage engine sees it.
 	size    int64
-	written map[storage.PageNo]int64 // offsets in the scratch file
+	written map[storage.PageNo]int64 // for each page that was written, its offset in the scratch file
 }
 
 // Open opens a file. For the data file it returns a *remoteFile.
 func (r *remoteFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := r.FS.Open(name, mode)
-	// A prefix is enough, because storage.Assembly first creates the data file under a longer name.
+	// Match the data file by prefix, because storage.Assembly first creates it under a longer name.
 	if err != nil || !strings.HasPrefix(name, r.dataName) {
 		return f, err
 	}

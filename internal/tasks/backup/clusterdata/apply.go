@@ -44,8 +44,9 @@ type ApplyOptions struct {
 	SkipIndexes bool
 	// Point selects the changes of later captures that are restored; see Data.AddLater.
 	Point Point
-	// OlderNodes reports whether the cluster may have nodes from before state.DurabilityVersion. If
-	// so, Apply skips markTransactionsKnown.
+	// OlderNodes is set if the cluster may have nodes whose build does not support the cluster
+	// version state.DurabilityVersion. Apply then does not record that the database contains the
+	// original's cluster-wide transactions; see markTransactionsKnown.
 	OlderNodes bool
 }
 
@@ -206,6 +207,8 @@ func (a *applier) restoreRecord(ctx context.Context) error {
 	return nil
 }
 
+// restoreAnalyzersAndSorters adds to the database each server-wide analyzer and sorter of the
+// original's cluster, unless the database or this cluster already has one with that name.
 func (a *applier) restoreAnalyzersAndSorters(ctx context.Context) error {
 	for _, e := range a.sortedEntries(codeKind) {
 		needed, err := decode[map[string]json.RawMessage](&e)
@@ -301,6 +304,8 @@ func (a *applier) restoreOngoingTasks(ctx context.Context) error {
 	return nil
 }
 
+// encryptProgress encrypts the saved position of a task for the restored database. It returns the
+// position unchanged if that database is not encrypted.
 func (a *applier) encryptProgress(task state.TaskName, progress []byte) ([]byte, error) {
 	if a.Keys == nil || len(progress) == 0 {
 		return progress, nil

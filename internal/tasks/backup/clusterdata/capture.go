@@ -201,6 +201,8 @@ func (s *Source) appendOngoing(list []entry, d *state.Database) ([]entry, error)
 	return list, nil
 }
 
+// decryptProgress returns the saved position of a task as JSON in clear text, or nil if the task
+// has saved none.
 func (s *Source) decryptProgress(t state.Task) ([]byte, error) {
 	text, ok := t.Progress, true
 	if len(text) == 0 {
@@ -234,7 +236,7 @@ type capture struct {
 	mark *Mark
 }
 
-// writeHead writes the head and the recorded changes.
+// writeHead writes the capture's first entry (see the type head), followed by the recorded changes.
 func (c *capture) writeHead(d *state.Database, v *values.View, since *Mark) error {
 	h := head{
 		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
@@ -310,6 +312,9 @@ func (c *capture) writeValues(v *values.View, since *Mark) error {
 	return nil
 }
 
+// writeTransactions writes the cluster-wide transactions after the Raft log index lastClusterTx
+// that the cluster still stores, except for the ones that since already has. It writes a removal
+// for each transaction of since that is no longer among them.
 func (c *capture) writeTransactions(v *values.View, after uint64, since *Mark) error {
 	c.mark.transactions = versions{}
 	for t, err := range v.Pending(after) {

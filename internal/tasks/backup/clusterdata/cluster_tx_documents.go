@@ -82,12 +82,14 @@ type inventory struct {
 	// transaction's Raft log index. newest has the highest such index for each ID. There are
 	// several IDs if the original was itself restored.
 	newest changevector.Vector
-	// newerDocuments lists the documents and tombstones that were written by a transaction after
-	// head.Index, which the cluster data does not reflect.
+	// newerDocuments lists the documents and tombstones that were written by a transaction whose
+	// Raft log index is higher than head.Index. The cluster data does not reflect those
+	// transactions.
 	newerDocuments []writtenDocument
 }
 
-// writtenDocument is a document with the index of the last transaction that wrote it.
+// writtenDocument is a document with the Raft log index of the last cluster-wide transaction that
+// wrote it.
 type writtenDocument struct {
 	id    string // empty for a tombstone
 	index uint64
@@ -110,8 +112,8 @@ func (a *applier) takeInventory(ctx context.Context) error {
 	})
 }
 
-// restoreGuards restores the atomic guards. They get new indexes, as all compare-exchange values
-// do.
+// restoreGuards restores the atomic guards. Like all restored compare-exchange values, they get new
+// Raft log indexes in this cluster.
 func (a *applier) restoreGuards(ctx context.Context) error {
 	if !a.head.Guards {
 		return GuardDocuments(ctx, a.Cluster, a.DB)

@@ -127,6 +127,8 @@ func TestCapture_DeltasEqualFullCapture(t *testing.T) {
 	backuptest.Equal(t, backuptest.ClusterDigest(t, c, "copy"), backuptest.ClusterDigest(t, f.Cluster, "shop"))
 }
 
+// Of 1500 values, the test deletes one and overwrites another, spelling its key in a different
+// case. 1500 is also more than a restore writes with one command (valuesCountMax).
 func TestCapture_DeltaHasOnlyWhatChanged(t *testing.T) {
 	f := newFixture(t)
 	bigTransaction := values.Transaction{Name: "shop"}

@@ -25,7 +25,8 @@ func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
 		valueCount, identityCount, _ := d.Counts()
 		index, err := v.Index()
-		// Nothing can be compared if the capture is of another database or from another Raft log.
+		// Nothing can be compared if the capture is of another database, or if it is ahead of the
+		// cluster's values, which means that it comes from another Raft log.
 		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index {
 			c.Changed = valueCount + identityCount
 			return err

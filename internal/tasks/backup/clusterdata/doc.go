@@ -8,13 +8,21 @@
 // the entries that differ from the previous capture. record.go lists the properties of a database
 // record that are backed up.
 //
-// A capture that is shipped with the continuous log also lists the individual changes of
-// compare-exchange values and identities, which let a restore reach a point between two captures
-// (rollforward.go).
+// A capture that is shipped with the continuous log (the journal records that a backup task uploads
+// as they are committed) also lists the individual changes of compare-exchange values and
+// identities, which let a restore reach a point between two captures (rollforward.go).
 //
-// An atomic guard is the compare-exchange value that exists for each document that a cluster-wide
-// transaction has written. cluster_tx_documents.go finds such documents in a restored database, and
-// restores the guards. In this package, "the original" is the database that was backed up.
+// The package uses these terms:
+//   - The original is the database that was backed up.
+//   - A transaction is a cluster-wide transaction. A transaction of the database's storage is
+//     called a commit.
+//   - The index of a transaction, a change or a compare-exchange value is that of the Raft log
+//     entry that wrote it.
+//   - The progress of a task is the position in the change feed that the task has saved in the
+//     cluster state.
+//   - An atomic guard is the compare-exchange value that exists for each document that a
+//     cluster-wide transaction has written. cluster_tx_documents.go finds such documents in a
+//     restored database, and restores the guards.
 //
 // Captures are written in clear text: the caller compresses and encrypts them.
 package clusterdata

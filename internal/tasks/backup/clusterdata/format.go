@@ -30,20 +30,22 @@ const (
 
 	recordFieldKind kind = "Record" // a property of the database record
 	// a record property that was omitted because it may hold credentials
-	omittedKind         kind = "Omitted"
-	codeKind            kind = "Code"            // the server-wide analyzers or sorters
-	pausedKind          kind = "Paused"          // the state.TaskName of a task that is paused
-	subscriptionKind    kind = "Subscription"    // a state.Subscription
-	progressKind        kind = "Progress"        // the progress that a subscription's task has saved
-	backupKind          kind = "Backup"          // a backup definition without its secrets
-	ongoingKind         kind = "Ongoing"         // an ongoingTask
-	ongoingProgressKind kind = "OngoingProgress" // separate from the task, because it changes more often
-	identityKind        kind = "Identity"        // the identity's latest value
-	valueKind           kind = "Value"           // an exchangeValue
-	transactionKind     kind = "Transaction"     // a values.PendingTransaction
-	guardKind           kind = "Guard"           // its key is the lower-case ID of a document with an atomic guard
-	// a values.Change; unlike other entries, it is not carried over to the deltas that follow its
-	// capture
+	omittedKind      kind = "Omitted"
+	codeKind         kind = "Code"         // the server-wide analyzers or sorters
+	pausedKind       kind = "Paused"       // the state.TaskName of a task that is paused
+	subscriptionKind kind = "Subscription" // a state.Subscription
+	progressKind     kind = "Progress"     // the saved position of a subscription
+	backupKind       kind = "Backup"       // a backup definition without its secrets
+	ongoingKind      kind = "Ongoing"      // an ongoingTask
+	// the saved position of an ongoing task; an entry of its own, because it changes more often
+	// than the task
+	ongoingProgressKind kind = "OngoingProgress"
+	identityKind        kind = "Identity"    // the identity's latest value
+	valueKind           kind = "Value"       // an exchangeValue
+	transactionKind     kind = "Transaction" // a values.PendingTransaction
+	guardKind           kind = "Guard"       // its key is the lower-case ID of a document with an atomic guard
+	// An entry of changeKind is a values.Change. Other entries stay in the data until a delta
+	// replaces or removes them, but a change belongs only to the capture that lists it.
 	changeKind kind = "Change"
 )
 
@@ -89,7 +91,8 @@ type ongoingTask struct {
 type exchangeValue struct {
 	Value   json.RawMessage
 	Expires time.Time `json:",omitzero"`
-	Index   uint64    `json:",omitempty"` // index in the original's log; older versions omitted it
+	// Raft log index of the value's last write in the original's cluster; older versions omitted it
+	Index uint64 `json:",omitempty"`
 }
 
 // valueKeyEntry returns an entry with the kind and key of a compare-exchange value or a guard, but

@@ -167,7 +167,8 @@ func decode[T any](e *entry) (value T, err error) {
 func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }
 
 // Digest returns a hash that is equal for equal data, whether it was read from one capture or
-// several. It ignores pending transactions, which depend on the state of the documents.
+// several. It ignores the entries of cluster-wide transactions, because a capture has only the
+// transactions that the backup's documents may still lack.
 func (d *Data) Digest() string {
 	sum := sha256.New()
 	for _, e := range slices.SortedFunc(maps.Values(d.entries), compareEntries) {

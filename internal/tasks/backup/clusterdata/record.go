@@ -17,6 +17,8 @@ var includedFields = slices.Concat(indexFields, []string{
 	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls", "QueueSinks",
 })
 
+// indexFields lists the properties that define the database's indexes. A restore with
+// ApplyOptions.SkipIndexes omits them.
 var indexFields = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
 
 // secretFields lists the properties that hold passwords or private keys. Only encrypted backups

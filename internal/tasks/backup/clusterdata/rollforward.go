@@ -46,8 +46,8 @@ func (d *Data) AddLater(r io.Reader) error {
 	return nil
 }
 
-// changesAfter returns the index after which the capture lists every change. For a capture that was
-// taken without recording changes, that is the capture's own index.
+// changesAfter returns the Raft log index after which the capture lists every change. For a capture
+// that was taken without recording changes, that is the index at which it was taken (head.Index).
 func (d *Data) changesAfter() uint64 {
 	if d.head.ChangesAfter == nil {
 		return d.head.Index
@@ -88,6 +88,8 @@ func (a *applier) rollForward(context.Context) error {
 	return nil
 }
 
+// replay applies one listed change to the entries. If the change was a cluster-wide transaction
+// with documents, replay also adds that transaction, so that restoreTransactions writes them.
 func (d *Data) replay(c *values.Change) {
 	for i := range c.Values {
 		if e := valueEntry(&c.Values[i]); c.Values[i].Value == nil {
@@ -104,13 +106,15 @@ func (d *Data) replay(c *values.Change) {
 	}
 }
 
-// bridgeGap approximates the changes up to end that happened before next begins to list them. Such
-// a gap exists if the node crashed, or an older version wrote the backup.
+// bridgeGap approximates the changes up to the Raft log index end that happened before the capture
+// next begins to list them. Such a gap exists if the node crashed, or an older version wrote the
+// backup.
 //
 // If the whole gap is at or before end, bridgeGap takes the values and guards from next, including
-// its deletions. Otherwise it takes only the values whose own index is at most end. The result is
-// exact unless a key changed again before next was captured, or was deleted in a gap that reaches
-// beyond end.
+// its deletions. Otherwise it takes only the values that were last written at or before end. In
+// both cases it skips the keys that the listed changes of next touch (changedLater), because next
+// has their state from after the gap. The result is exact unless a key changed again before next
+// was captured, or was deleted in a gap that reaches beyond end.
 func (d *Data) bridgeGap(next *Data, end uint64) {
 	gapEnd := next.changesAfter()
 	changedLater := map[entryID]bool{}
@@ -144,8 +148,9 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	})
 }
 
-// guardAndReportUnlisted adds atomic guards for the documents of transactions that no capture
-// lists, and warns the user.
+// guardAndReportUnlisted handles restored documents whose cluster-wide transactions no capture
+// lists, so that the compare-exchange values of those transactions may be missing. It adds the
+// atomic guards of the documents, and warns the user.
 func (a *applier) guardAndReportUnlisted(documents []writtenDocument) {
 	if len(documents) == 0 {
 		return

@@ -30,7 +30,7 @@ func (f *fixture) recordChanges() {
 }
 
 // signUp commits a transaction that writes the documents users/n and orders/n and the value
-// emails/n.
+// emails/n. It returns the transaction's Raft log index.
 func (f *fixture) signUp(n int) uint64 {
 	f.t.Helper()
 	body := json.RawMessage(`{}`)
@@ -42,7 +42,7 @@ func (f *fixture) signUp(n int) uint64 {
 }
 
 // openWithReplicatedUser returns a database that has only the document users/n of the transaction
-// at index, as if replication had delivered it.
+// with the given Raft log index, as if replication had delivered it.
 func (f *fixture) openWithReplicatedUser(n int, index uint64) *database.DB {
 	f.t.Helper()
 	db := openCopy(f.t)
@@ -54,7 +54,8 @@ func (f *fixture) openWithReplicatedUser(n int, index uint64) *database.DB {
 }
 
 // restoreAndRollForward restores the first capture, and rolls it forward with the other captures.
-// It returns the keys of all values and guards.
+// It returns the keys of all values and atomic guards, separated by spaces. The key of a guard is
+// "rvn-atomic/" followed by the document ID.
 func (f *fixture) restoreAndRollForward(options clusterdata.ApplyOptions) (keys string, notes []string) {
 	f.t.Helper()
 	data, err := readCaptures(f.captures[0])

@@ -106,6 +106,9 @@ func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error
 
 func (remoteDeleteCommand) SizeBytes() int { return 0 }
 
+// No backup contains the counter and the time series while their document is deleted, and
+// recreating the document gives them no new etag. The next backup must find them anyway, through
+// transfer.Position.Hidden, even if another backup was taken in between.
 func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	for _, fullBackupAfterDelete := range []bool{false, true} {
 		c := newChain(t)
@@ -128,8 +131,9 @@ func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 }
 
 // Each case disrupts a chain, expects a *logical.FullNeededError with the given reason, and then
-// checks that a new chain works. A replica ID has 22 characters. In the last case the cleaner needs
-// two passes, because a pass purges only tombstones that existed at the previous one.
+// checks that a new chain works. A replica ID has 22 characters. In the last case, backups may
+// retain only one tombstone (BackupHeldMax), so the cleaner purges the two despite the hold. It
+// needs two passes, because a pass purges only tombstones that existed at the previous one.
 func TestWrite_RequiresFullBackup(t *testing.T) {
 	wantFullNeeded := func(reason string, disrupt func(c *chain)) {
 		t.Helper()

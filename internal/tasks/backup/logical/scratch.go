@@ -39,9 +39,10 @@ func (s *Source) writeFromScratchCopy(ctx context.Context, clusterTxID string, a
 	return r, err
 }
 
-// copyTo copies the database's files to dir. Once the last commit of the copy is known, it calls
-// onEnd with the index of the last cluster-wide transaction that the copy is known to include. It
-// reads that index before it copies the log, so that the copy cannot end before that transaction.
+// copyTo copies the database's files to dir: first the pages, then the journal records that were
+// written in the meantime. Once the last commit of the copy is known, it calls onEnd with the Raft
+// log index of the last cluster-wide transaction that the copy is known to include. It reads that
+// index before it copies the journal records, so that the copy cannot end before that transaction.
 func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func(lastClusterTx uint64) error) error {
 	export, err := s.DB.Env().Export()
 	if err != nil {

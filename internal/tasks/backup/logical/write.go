@@ -58,13 +58,14 @@ type Result struct {
 }
 
 // A BeginFunc returns the writer for the backup file. It is called as soon as the state to export
-// is chosen, with the last cluster-wide transaction that this state is known to include. The
-// function should capture the cluster data at that moment. It is called a second time if Write
-// starts over from a scratch copy, and must then discard everything written so far.
+// is chosen, with the Raft log index of the last cluster-wide transaction that this state is known
+// to include. The function should capture the cluster data at that moment. It is called a second
+// time if Write starts over from a scratch copy, and must then discard everything written so far.
 type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 
 // Write exports one state of a database: all of it, or the changes after a point. It never blocks
-// the database, nor causes it to reject writes.
+// the database, nor causes it to reject writes. If the database gives up the old pages that the
+// export is reading (*transfer.SnapshotLostError), Write starts over from a scratch copy.
 //
 // Errors are *FullNeededError, fault.Invalid, and the errors of begin and its writer.
 func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Result, error) {
@@ -81,7 +82,8 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 			return Result{}, err
 		}
 	}
-	// The cluster must keep the transactions that the chosen state lacks until begin has read them.
+	// The cluster must not discard the cluster-wide transactions that the chosen state lacks, until
+	// the function begin has captured them. This is unrelated to the holds on tombstones.
 	release := src.Cluster.HoldTransactions(record.ID)
 	defer func() { release() }()
 	beginAndRelease := func(lastClusterTx uint64) (io.Writer, error) {
@@ -97,7 +99,9 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 	return result, err
 }
 
-// write exports db, which is the database or its scratch copy.
+// write exports db, which is the database or its scratch copy. The header's field Decision, which
+// it passes to begin, is the Raft log index of the last cluster-wide transaction in the exported
+// state.
 func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin BeginFunc) (r Result, err error) {
 	dbCluster := clusterdata.ForDatabase(s.Cluster, s.DB.Name())
 	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptionExporter{dbCluster}}

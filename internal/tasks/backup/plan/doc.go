@@ -3,6 +3,11 @@
 // restored: the end of a backup, or a transaction that the shipped log reaches from a snapshot.
 // Messages for users call the target a location.
 //
+// The other terms are those of package archive. In short: a snapshot is a backup of pages; a chain
+// is a full backup and the incremental backups that build on it; a manifest lists the files of one
+// backup; and the shipped log consists of the journal records that a task uploads continuously for
+// one timeline, which is one unbroken history of a replica.
+//
 // Start at Find (find.go). Points (points.go) lists the restore points that Find can find, and
 // Retain (retain.go) keeps the files that they need. All three use the same view of the catalog
 // (view.go), so they cannot disagree.

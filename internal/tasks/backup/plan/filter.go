@@ -82,6 +82,9 @@ func (r Request) namesBackup(id archive.ID) bool {
 	return base == string(id)
 }
 
+// notFoundError explains why no readable backup matches request. chosen is the part of the catalog
+// all that passed the request's filters. If an unreadable manifest may be the requested backup,
+// notFoundError returns that manifest's own error, such as for a wrong key.
 func notFoundError(all, chosen *archive.Catalog, request Request) error {
 	for _, u := range slices.Backward(chosen.Unreadable) {
 		if request.LastFileName == "" || request.namesBackup(u.ID) {

@@ -34,10 +34,12 @@ type RestorePath struct {
 	// last record read has the actual value.
 	Point Point
 
-	// The following fields are set for a snapshot. Documents has the parts of all Backups, in
-	// order; archive.Stages groups them for concurrent writing.
+	// The fields from Documents to LaterCluster are set only for a snapshot. Documents is the
+	// storage environment of the documents, with the parts of all Backups in order; archive.Stages
+	// groups them for concurrent writing.
 	Documents archive.Environment
-	// each with the parts of all Backups; omits indexes whose files are known to be damaged
+	// Indexes has the storage environment of each index, likewise with the parts of all Backups. It
+	// omits indexes whose files are known to be damaged.
 	Indexes []archive.Environment
 	Log     archive.Log // all records of Documents, from its Start to the point
 
@@ -430,7 +432,8 @@ func (t *timeline) canRestore(tx storage.TxID) bool {
 }
 
 // noteUnfinished adds notes about files that are later than the newest point, but apparently never
-// formed a restore point.
+// formed a restore point. If the location is the folder of a single chain whose task ships a log,
+// it also notes that later transactions may be outside that folder.
 func (f *finder) noteUnfinished(r route) {
 	for _, unfinished := range f.catalog.Unclaimed {
 		if unfinished.ID > r.link.ID && !slices.ContainsFunc(f.links, func(l *chainLink) bool { return l.ID == unfinished.ID }) {

@@ -35,9 +35,10 @@ type history struct {
 	timeline      archive.Timeline
 	lastShippedTx storage.TxID
 	lastBackups   map[archive.Kind]*archive.Backup
-	clusterIndex  uint64 // index of the last cluster data
+	// archive.ClusterFile.Index of the timeline's last file of cluster data; 0 if there is none
+	clusterIndex uint64
 	// fileCount counts the files created so far. It makes their names unique, and also serves as
-	// the ever-growing index of cluster data.
+	// the ever-growing Index of the files of cluster data.
 	fileCount int
 }
 
@@ -129,6 +130,8 @@ func (h *history) ship(overlap storage.TxID) {
 	}
 }
 
+// shipCluster adds a file of cluster data to the log. The file is a delta if delta is set and the
+// timeline already has such a file.
 func (h *history) shipCluster(delta bool) {
 	log := h.currentLog()
 	h.advanceClock(time.Second)

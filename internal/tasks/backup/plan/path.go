@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// buildPath returns the RestorePath with all files that a route needs.
+// buildPath returns the RestorePath with all files that a route needs. It omits a damaged index,
+// which the restored database rebuilds. If the cluster data for the point is damaged, it fails,
+// unless Request.OrEarlier allows it to use the backup's own cluster data.
 func (f *finder) buildPath(r route) (RestorePath, error) {
 	p := RestorePath{Backups: r.link.chain(), Point: r.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
@@ -52,9 +54,12 @@ func (f *finder) buildPath(r route) (RestorePath, error) {
 }
 
 // laterClusterFiles returns up to two files that follow the cluster data of p. The first was
-// captured after the point, so it normally lists every change up to the point. But replication can
-// deliver the document of a cluster-wide transaction just after that capture has waited for the
-// Raft log, and such a transaction is listed only in the second file.
+// captured after the point, so it normally lists every change up to the point.
+//
+// The second covers a race. Before a node captures cluster data, it waits until it has caught up
+// with the Raft log. Just after that wait, replication can deliver the document of a newer
+// cluster-wide transaction. The point may then include that document, although only the second file
+// lists its transaction.
 func (f *finder) laterClusterFiles(r route, p *RestorePath) (files []archive.ClusterFile) {
 	const filesMax = 2
 	after := r.link.ClusterIndex
@@ -69,9 +74,10 @@ func (f *finder) laterClusterFiles(r route, p *RestorePath) (files []archive.Clu
 	return files
 }
 
-// clusterFiles returns the files of the newest cluster data that was captured before the
-// transaction that follows the point, so that no value refers to a document that the restored
-// database lacks. It returns no files if the backup's own cluster data is the newest.
+// clusterFiles returns the newest cluster data that was captured before the transaction that
+// follows the point, and not after Request.Time, so that no compare-exchange value refers to a
+// document that the restored database lacks. The result is a full file followed by its deltas. It
+// is empty if the backup's own cluster data is the newest.
 func (f *finder) clusterFiles(r route) ([]archive.ClusterFile, error) {
 	all, when := r.timeline.log.Cluster, f.request.Time
 	i := len(all) - 1
@@ -100,8 +106,8 @@ func (f *finder) clusterFiles(r route) ([]archive.ClusterFile, error) {
 	}
 }
 
-// MissingCluster returns the error for the missing file that should precede f. Only the prefix of
-// its name is known.
+// MissingCluster returns the error for the missing file of cluster data that should precede f. Only
+// the prefix of its name is known.
 func MissingCluster(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
 	return &archive.DamagedError{Name: fmt.Sprintf("%s/cluster/%016d-*", log.Folder, f.Previous), Damage: archive.Missing}
 }

@@ -124,7 +124,8 @@ func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	}
 }
 
-// BenchmarkPlan plans over a week of log files, one for every 5 seconds.
+// BenchmarkPlan plans over a week of log files, one for every 5 seconds. There is a snapshot every
+// hour (720 files), and a full one every day.
 func BenchmarkPlan(b *testing.B) {
 	h := newHistory(1)
 	for i := range 7 * day / (5 * time.Second) {

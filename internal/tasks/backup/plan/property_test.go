@@ -230,7 +230,9 @@ func TestRetain_KeepsRequiredPoints(t *testing.T) {
 	}
 }
 
-// mustSatisfyRule checks that the remaining files satisfy the rule.
+// mustSatisfyRule checks that the remaining files satisfy the rule. The points in the recovery
+// window and the newest point must still be restorable. Young backups, the backups in task.Keep,
+// enough chains, and all files beside an unreadable manifest must still exist.
 func (h *history) mustSatisfyRule(t *testing.T, remaining *archive.Catalog, rule plan.Rule, task plan.TaskInfo) {
 	t.Helper()
 	names := fileNames(remaining)

@@ -35,8 +35,8 @@ type TaskInfo struct {
 	// Timeline is the current timeline. Its newest point is kept, and so is its log, even without a
 	// snapshot.
 	Timeline string
-	// Keep lists backups to keep with their chains: the newest backup that passed a drill, and
-	// running or resumable backups.
+	// Keep lists backups to keep with their chains: the newest backup that passed a drill (a test
+	// restore), and running or resumable backups.
 	Keep []archive.ID
 	// Pinned lists the backups that restores are reading. They are kept with their chains and the
 	// log that follows them.
@@ -56,7 +56,7 @@ type Retention struct {
 	// cannot be deleted; the other removals do not depend on it. Wherever deletion stops, no
 	// manifest is left without its files.
 	Remove   []Removal
-	Warnings []string // explain why files are kept that the rule might have deleted
+	Warnings []string // Warnings explain why files are kept that the rule might have deleted.
 }
 
 // chain is the backups in one folder.
@@ -120,7 +120,9 @@ func filterByOwner(c *archive.Catalog, o archive.Owner) *archive.Catalog {
 	}
 }
 
-// collectChains returns the chains that have a readable manifest, oldest first.
+// collectChains fills r.chains, and returns the chains that have a readable manifest, oldest first.
+// It marks each chain with an unreadable manifest as kept, and adds a warning for each unreadable
+// file.
 func (r *retainer) collectChains() []*chain {
 	var chains []*chain
 	for _, l := range r.links {
@@ -141,8 +143,8 @@ func (r *retainer) collectChains() []*chain {
 	return chains
 }
 
-// keepByRule marks the chains that are kept because of MinimumChains, MinAge, an object lock,
-// TaskInfo.Keep or a pin.
+// keepByRule marks the chains that are kept because of MinimumChains, MinAge, an object lock that
+// has not ended (Manifest.KeepUntil), TaskInfo.Keep or TaskInfo.Pinned.
 func (r *retainer) keepByRule(chains []*chain) {
 	keepAll := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
 	stillNeeded := max(r.rule.MinimumChains, 1)
@@ -218,9 +220,10 @@ func (r *retainer) removeChain(ch *chain) {
 }
 
 // removeUnfinished plans the removal of files left by interrupted backups and interrupted
-// deletions. Files without a manifest are kept until UnfinishedAgeMax, unless their chain is being
-// removed, and beyond that if TaskInfo.Keep lists their backup or a later backup depends on them.
-// The README.txt of a folder in which nothing else remains is removed at the same age.
+// deletions. Files without a manifest are removed once they reach UnfinishedAgeMax, or at once if
+// their chain is being removed. They are never removed if TaskInfo.Keep lists their backup, or if a
+// later backup in a kept chain depends on them. The README.txt of a folder in which nothing else
+// remains is also removed at UnfinishedAgeMax.
 func (r *retainer) removeUnfinished() {
 	keptFolders := map[string]bool{}
 	for _, unfinished := range r.catalog.Unclaimed {
@@ -276,9 +279,14 @@ func (r *retainer) trimLog(log *archive.LogFolder, base *chainLink) {
 }
 
 // mustKeepEntireLog reports whether nothing may be deleted from a log. That is the case if an
-// unreadable file leaves its needs unknown. If there is no base, it is also the case for the task's
-// current timeline, for a log with commits in the recovery window, and for a log without any
-// snapshot until it reaches UnfinishedAgeMax, because its first snapshot may still be running.
+// unreadable manifest or timeline file makes it impossible to know how much of the log is needed.
+// If base is nil, it is also the case for:
+//
+//   - the log of the task's current timeline;
+//   - a log with commits in the recovery window;
+//   - the log of a kept but damaged chain, if the rule has no recovery window;
+//   - a log without any snapshot until it reaches UnfinishedAgeMax, because its first snapshot may
+//     still be running.
 func (r *retainer) mustKeepEntireLog(log *archive.LogFolder, base *chainLink) bool {
 	for _, u := range r.catalog.Unreadable {
 		// An unreadable manifest may be the one that the log builds on. An unreadable timeline file
@@ -301,12 +309,13 @@ func (r *retainer) mustKeepEntireLog(log *archive.LogFolder, base *chainLink) bo
 }
 
 // mayNeedUnreadableBackup reports whether transactions that must stay restorable could need the
-// backup with the unreadable manifest u.
+// backup with the unreadable manifest u. If so, they would also need the log after that backup, and
+// where that log starts is unknown.
 //
-// A backup that is newer than base needs no log beyond what is kept anyway. An older one matters if
-// the rule has no recovery window, because its chain is kept and so must be the log after it. With
-// a recovery window, it matters only if the window begins before any readable snapshot can serve
-// it.
+// A backup that is newer than base needs no log beyond what is kept anyway. An older backup matters
+// if the rule has no recovery window: its chain is kept, so the log after it must be kept too. With
+// a recovery window, an older backup matters only if there is no base, or base ends after the first
+// transactions of the window, which therefore have no readable snapshot to start from.
 func (r *retainer) mayNeedUnreadableBackup(log *archive.LogFolder, base *chainLink, u archive.Unreadable) bool {
 	if base != nil && u.ID > base.ID {
 		return false

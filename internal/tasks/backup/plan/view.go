@@ -89,9 +89,9 @@ func (v *view) addDamage(faults []*archive.DamagedError) {
 }
 
 // checkLink sets chainErr and restoreErr. An incremental backup needs only the pages or the export
-// of its parent, so damage to those sets both errors. A damaged tail or damaged cluster data
-// affects only the backup itself, and sets only restoreErr. Indexes are ignored, because they can
-// be rebuilt.
+// of its parent, so damage to those sets both errors. Damage to a snapshot's own log files
+// (archive.Environment.Tail) or to its cluster data affects only the backup itself, and sets only
+// restoreErr. The copies of indexes are ignored, because indexes can be rebuilt.
 //
 // parentUnreadable is the error of the parent's manifest, if that manifest exists but cannot be
 // read.
@@ -141,6 +141,8 @@ func (v *view) tailDamage(e *archive.Environment) error {
 	return nil
 }
 
+// analyze sorts t.links, and derives the fields usable, intact, runs and idleUntil from the links
+// and the log. faults has the damaged files by name.
 func (t *timeline) buildIndex(faults map[string]*archive.DamagedError) {
 	slices.SortStableFunc(t.links, func(a, b *chainLink) int { return cmp.Compare(a.lastTx(), b.lastTx()) })
 	t.idleUntil = map[storage.TxID]time.Time{}

@@ -120,7 +120,7 @@ type copier struct {
 	Copy
 	readers [concurrentFetchesMax]archive.PartReader
 
-	mu       sync.Mutex // guards progress, and serializes the calls to Copy.Progress
+	mu       sync.Mutex // guards counts, and serializes the calls to Copy.Progress
 	progress Progress
 }
 
@@ -213,7 +213,7 @@ func (c *copier) writeRecords(ctx context.Context, assembly *storage.Assembly, l
 			c.addDone(remaining[0].Object)
 		}
 	}
-	for _, f := range remaining { // the point is inside this file
+	for _, f := range remaining { // the restore point is inside this log file, so its last record was never reached
 		c.addDone(f.Object)
 	}
 	return last, nil

@@ -33,7 +33,8 @@ type Options struct {
 	// Task returns the target and the key of a backup task, and the ID of its database. If Task is
 	// nil, Source.FromTask is rejected.
 	Task func(ctx context.Context, from TaskSource) (d objstore.Destination, key *archive.Key, databaseID string, err error)
-	// Pins, if not nil, protects the backup that Find chooses from retention until Close.
+	// If Pins is not nil, the backup that Location.Find chooses is pinned there until
+	// Location.Close, so that retention does not delete it.
 	Pins *Pins
 }
 
@@ -63,8 +64,9 @@ func Open(ctx context.Context, o Options, s Source) (*Location, error) {
 	return loc, nil
 }
 
-// locate returns the destination that the Source refers to. If the Source names a task, locate also
-// takes that task's key, and makes that task's database the default for SourceDatabase.
+// locate returns the settings (objstore.Destination) of the target that the Source refers to. If
+// the Source names a task, locate also takes that task's key, and makes that task's database the
+// default for SourceDatabase.
 func (loc *Location) locate(ctx context.Context, o Options) (d objstore.Destination, err error) {
 	switch {
 	case loc.source.FromTask == nil:

@@ -17,7 +17,7 @@ type Points struct {
 	Databases []*DatabasePoints
 	Problems  []string
 	NeedsKey  bool            // some files are encrypted with a key that was not given
-	List      []OfficialPoint // the restorable backups in the form that official clients read, newest first
+	List      []OfficialPoint // the restorable backups in the form that RavenDB's clients read, newest first
 }
 
 // DatabasePoints lists the restore points of one database, oldest first.
@@ -146,9 +146,10 @@ func (p *Points) addTimelines(overview plan.Overview) {
 	}
 }
 
+// addOfficialPoints fills p.List from the restorable backups in p.Databases.
 func (p *Points) addOfficial() {
 	for _, d := range p.Databases {
-		files := map[string]int{} // number of files of each chain so far
+		files := map[string]int{} // for each chain's folder, the number of backups from its last full backup on
 		for _, b := range d.Backups {
 			if files[b.Chain]++; b.Full {
 				files[b.Chain] = 1

@@ -86,10 +86,10 @@ func (s *Source) Destination() (d objstore.Destination, file string, err error) 
 
 func (s *Source) hasSettings() bool { return len(s.Settings) > 0 && string(s.Settings) != "null" }
 
-// cutFile removes the name of a backup file from the end of a location, and returns it. If the
-// location has no folder part, it becomes defaultFolder; if the file is in the root, it becomes
-// "/". A location that does not end with the name of a backup file is left unchanged, and the
-// result is "".
+// cutFile removes the name of a backup file from the end of *location, and returns that name. If
+// *location consists of the name alone, it is set to defaultFolder; if the file is in the root
+// directory, *location is set to "/". A location that does not end with the name of a backup file
+// is left unchanged, and the result is "".
 func cutFile(location *string, defaultFolder string) (file string) {
 	i := strings.LastIndexByte(*location, '/')
 	if file = (*location)[i+1:]; backupSuffix(file) == "" {

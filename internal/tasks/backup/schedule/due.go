@@ -65,7 +65,8 @@ func (s *Status) Next(timetable backupdef.Timetable, now time.Time) (kind Kind, 
 }
 
 // markDone records a backup that started at startedAt, and so covers all backups of its kind that
-// were due until then. A full backup also covers the incremental backups.
+// were due until then. A full backup also covers the incremental backups. If the backup covers the
+// one that awaits a retry (Owed), that retry is dropped. Once nothing is owed, any delay ends.
 func (s *Status) markDone(kind Kind, startedAt time.Time) {
 	s.IncrementalUntil = maxTime(s.IncrementalUntil, startedAt)
 	if kind == Full {

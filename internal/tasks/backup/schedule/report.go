@@ -18,13 +18,14 @@ type Result struct {
 	Targets      []TargetReport
 	// Drill is the newest drill that finished since the backup began, or nil if there was none.
 	Drill       *DrillResult
-	LocalBackup *LocalFile // in the form that official clients read
+	LocalBackup *LocalFile // the backup's location in the form that RavenDB's clients read
 }
 
 // LocalFile is the location of a backup in a local folder of the node.
 type LocalFile struct{ BackupDirectory, FileName string }
 
-// TargetReport is the status of one target.
+// TargetReport is the status of one target. Its field Target is the kind of the target, such as
+// Local or S3.
 type TargetReport struct {
 	Target, Location                           string
 	Folder, FileName                           *string // location of the last backup

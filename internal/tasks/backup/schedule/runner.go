@@ -27,9 +27,8 @@ type Runner interface {
 // key and targets.
 //
 // Compression is S2 by default. Any other algorithm (Zstd, Deflate or Gzip) means Zstd, and so does
-// the level SmallestSize without an algorithm. AllowClearText is set only if the definition
-// explicitly turns encryption off, so that even an encrypted database would get unencrypted
-// backups.
+// the level SmallestSize without an algorithm. AllowClearText, which permits unencrypted backups of
+// an encrypted database, is set only if the definition explicitly turns encryption off.
 func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 	timetable, _ := d.Timetable()
 	c := backup.Config{

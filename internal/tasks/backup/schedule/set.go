@@ -20,8 +20,9 @@ type Options struct {
 	Now               func() time.Time
 	Logger            *slog.Logger
 	Operations        Operations
-	// Open returns the Runner and the timetable of a task. confirm returns nil only if this node
-	// still owns the task. onBackup is called for each backup that the Runner starts by itself.
+	// Open returns the Runner and the timetable of the task defined by b. It gets two functions for
+	// the Runner: confirm, which returns nil only if this node still owns the task, and onBackup,
+	// which must be called for each backup that the Runner starts by itself.
 	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, backupdef.Timetable, error)
 	// Sweep releases the holds and state that tasks have left in the database, except for the tasks
 	// for which keep returns true.
@@ -137,9 +138,10 @@ func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 // in progress the request is queued, and queued requests of the same kind share one operation.
 //
 // The task may have been defined or changed a moment ago, so Start waits until this node runs a
-// version of its definition with at least the given etag. If that version ends before the request
-// is queued, Start waits for the next one. It returns an error of kind fault.Unavailable if ctx
-// ends first, or the reason why the task cannot be opened.
+// version of its definition whose state.Backup.Etag is at least definitionEtag. If the node stops
+// running that version before the request is queued, Start waits until it runs the task again. It
+// returns an error of kind fault.Unavailable if ctx ends first, or the reason why the task cannot
+// be opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
@@ -183,8 +185,8 @@ func (s *Set) Delay(id uint64, delay time.Duration) bool {
 	return t != nil && t.delay(delay)
 }
 
-// Status returns the current status of a task, if this node owns it. It also saves the status if it
-// has changed significantly.
+// Status returns the current status of a task, if this node owns it. It also saves the status if
+// that is due; see task.updateStatus.
 func (s *Set) Status(id uint64) (Status, bool) {
 	if t := s.ownedTask(id); t != nil {
 		return t.updateStatus(func(*Status) {}), true
@@ -199,8 +201,8 @@ func (s *Set) ownedTask(id uint64) *task {
 }
 
 // ReleaseExcept releases the journals and tombstones held for all tasks except the running tasks
-// and the tasks in ids. It works in the background, and does nothing while the set of kept tasks is
-// unchanged.
+// and the tasks in taskIDs. This is called a sweep. It works in the background, and does nothing
+// while the set of kept tasks is unchanged.
 func (s *Set) ReleaseExcept(ids []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -225,7 +227,7 @@ func (s *Set) ReleaseExcept(ids []uint64) {
 }
 
 // RunOnce starts a one-time full backup in the background, as the operation with a reserved ID. It
-// closes the Runner.
+// takes ownership of r, and closes it when the backup has ended or cannot start.
 func (s *Set) RunOnce(operation int64, r Runner) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

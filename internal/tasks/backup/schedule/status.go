@@ -69,7 +69,8 @@ type Progress struct {
 	DoneBytes, TotalBytes, SentBytes int64
 }
 
-// Failure describes a failed backup.
+// Failure describes why a task is failing: a backup has failed, the task cannot be opened, or its
+// log cannot be shipped.
 type Failure struct {
 	At      time.Time
 	Node    string
@@ -182,7 +183,8 @@ func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 			t.Error = cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
 		} else if t.UnprotectedFor >= unprotectedMax {
-			// The log is still lagging, or the owner would have saved the status again.
+			// The log was lagging when the status was saved. It must still be lagging, because the
+			// owner saves the status as soon as the log catches up.
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 
 func atMinute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
 
-// reportLog merges into s the status of a Runner with one target, at minute now. The Runner reports
-// the commits after minute since as unprotected. If shipped is set, it has shipped the commits up
-// to that minute; otherwise it has shipped nothing.
+// reportLog merges into s the status that a Runner with one target reports at nowMinute. The Runner
+// reports the commits after sinceMinute as unprotected. If shipped is set, it has shipped the
+// commits up to sinceMinute; otherwise it has shipped nothing.
 func reportLog(s *Status, location string, now, since int, shipped bool) {
 	log := &backup.LogStatus{UnprotectedFor: atMinute(now).Sub(atMinute(since))}
 	if shipped {

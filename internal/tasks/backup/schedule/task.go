@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// phaseWaiting is the phase of a run that is waiting for a backup slot on the node.
+// phaseWaiting is the phase of a run that is waiting because the node limits how many backups and
+// drills run at once; see slotRunner.
 const phaseWaiting = "Waiting"
 
 // task is one backup task while this node owns it.
@@ -125,8 +126,8 @@ func (t *task) nextRequest(timetable backupdef.Timetable) (r request, at time.Ti
 	return request{kind: kind, operation: t.options.Operations.Reserve(), scheduled: true}, at
 }
 
-// sleep waits until the given time, which may be zero, but at most for sleepMax. It returns early
-// if the task is woken.
+// sleep waits until the given time, but at most for sleepMax. If that time is zero, it waits for
+// sleepMax. It returns early if a request arrives or ctx is done.
 func (t *task) sleep(ctx context.Context, until time.Time) {
 	wait := sleepMax
 	if !until.IsZero() {
@@ -297,9 +298,10 @@ func (t *task) recordFailure(s *Status, err error) {
 	}
 }
 
-// updateStatus merges the Runner's status into t.status and calls update, with t.mu held. It passes
-// the result to t.ownership if it has changed significantly or saveInterval has passed, and returns
-// the status to show.
+// updateStatus merges the Runner's status into t.status and calls the function update, with t.mu
+// held. It passes the result to t.ownership for saving if its fingerprint has changed or
+// saveInterval has passed. It returns the status to show, which also includes a running backup that
+// the Runner started by itself.
 func (t *task) updateStatus(update func(*Status)) Status {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -336,7 +338,9 @@ func (t *task) updateStatus(update func(*Status)) Status {
 	return reported
 }
 
-// enqueue queues a run, and returns its operation ID, or 0 if the task has ended or is not open.
+// enqueue queues a run, and returns its operation ID. If a run of the same kind is already queued
+// and has not been canceled, enqueue returns the ID of that run instead. It returns 0 if the task
+// has ended or is not open, with the reason why it could not be opened, if any.
 func (t *task) enqueue(kind Kind) (operation int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

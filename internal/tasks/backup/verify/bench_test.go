@@ -14,9 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. The documents
-// together exceed TxPageBytesMax as the benchmark sets it, so a drill must not read them in one
-// transaction.
+// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. It lowers
+// TxPageBytesMax, the limit on the pages that one transaction may pin, to less than the total size
+// of the documents. A drill that read them all in one transaction would therefore fail.
 func BenchmarkDrill(b *testing.B) {
 	const documents = 40_000
 	for _, encrypted := range []bool{false, true} {

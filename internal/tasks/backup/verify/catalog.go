@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// finding is a damaged file, with a function that computes the restore points that depend on it.
+// finding is a file that appears to be damaged or missing, with a function that computes the
+// restore points that depend on it. It becomes a Problem in the report only if confirmFindings
+// keeps it.
 type finding struct {
 	*archive.DamagedError
 	loss func(*archive.Catalog) plan.Loss
@@ -35,8 +37,8 @@ func findingWithoutLoss(d *archive.DamagedError) finding {
 
 // checkCatalog returns the damage that can be detected from the catalog, without reading any
 // further files: unreadable manifests and timeline files, files that are missing or have the wrong
-// size, and holes in the logs. A manifest counts as missing if e lists it, or if an incremental
-// backup names it as its parent.
+// size, and holes in the logs. An absent manifest counts as missing if Expect.Backups lists it, or
+// if an incremental backup names it as its parent.
 func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
 	listedOrReported := map[archive.ID]bool{}

@@ -1,4 +1,5 @@
-// Package verify checks that backups can be restored.
+// Package verify checks that backups can be restored. Package backup defines the terms that it
+// uses, such as target, manifest, cluster data and the shipped log.
 //
 // Files (files.go) reads the stored files and compares them with their hashes. Drill (drill.go)
 // restores a backup to a scratch directory, checks this copy, and compares it with the running

@@ -38,11 +38,11 @@ type DrillOptions struct {
 	// BytesPerSecond limits reading and writing the copy. The default is DrillBytesPerSecond; a
 	// negative value means no limit.
 	BytesPerSecond int64
-	// a snapshot whose data file is larger than this is only sampled; 0 means the constant
-	// SampleAboveBytes
+	// A snapshot whose data file is larger than SampleAboveBytes is not copied in full; the drill
+	// compares only a sample of it. 0 means the constant of the same name.
 	SampleAboveBytes int64
-	// selects which sixteenth of the data a sample reads; increment it for each drill, so that 16
-	// drills cover all data
+	// Round selects which sixteenth of the data a sample reads. Increment it for each drill, so
+	// that 16 drills cover all data.
 	Round int
 
 	Now      func() time.Time   // default time.Now
@@ -119,6 +119,11 @@ func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	return d.DrillResult, err
 }
 
+// run performs the steps of a drill, and removes the copy afterwards.
+//
+// The copy is opened without memory mapping, so that its reads go through throttledFS. Throttled
+// I/O is slow on purpose, so it is not reported as slow (SlowIOAfter). An invalid journal fails the
+// drill, even if the running database is configured to ignore one.
 func (d *drill) run(ctx context.Context) (err error) {
 	if err := d.findPath(ctx); err != nil {
 		return err
@@ -238,7 +243,8 @@ func (d *drill) restore(ctx context.Context) (err error) {
 	return nil
 }
 
-// checkAllPages walks all pages of the copy and of its indexes.
+// checkAllPages runs the storage engine's integrity check on the copy and on each of its indexes.
+// It does nothing for a sample.
 func (d *drill) checkAllPages() error {
 	if d.Sampled {
 		return nil

@@ -53,6 +53,10 @@ func wantError[E error](t *testing.T, err error, phrase string) {
 	}
 }
 
+// A drill right after a full backup must compare every document. Later drills, of an incremental
+// backup, run while the database is being written to and must find no mismatch. The last drill must
+// be Proven, and must count the later changes in ChangedSince. The document "stays" is never
+// changed, so that each drill has something to compare.
 func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 	for seed := range uint64(iterations("ROOKERY_DRILL_SEEDS", 2, 12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -112,9 +116,11 @@ func (f *fixture) startWriter() (stop func()) {
 	return func() { cancel(); wg.Wait() }
 }
 
-// The last snapshot is taken just before the counter that splits the only counter group of "b". One
-// half of the group keeps the old etag, and must match the unsplit group of the copy (Other == 1).
-// Of the two documents only "a" is compared, since "b" changes when it gets a new counter.
+// The test adds counters to the document "b" until its only counter group splits in two, and takes
+// a snapshot backup before each addition. The last backup therefore has the unsplit group. In the
+// database, one half of the group keeps the old etag, and the drill must accept it as equal to the
+// unsplit group (Compared.Other == 1). Of the two documents only "a" is compared, since "b" changes
+// when it gets a new counter.
 func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.putDocument("a", `{}`)
@@ -191,7 +197,9 @@ func TestDrill_FindsDifferences(t *testing.T) {
 }
 
 // The test calls IndexDigest only to wait for the indexes. It damages each kind of file in two
-// ways: it removes the first byte, and it sets that byte to zero.
+// ways: it removes the first byte, and it sets that byte to zero. Finally it takes a snapshot
+// backup whose files are intact but lack most of the database's pages, and the drill must fail for
+// that too.
 func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f := newFixture(t, 2, false)
 	f.makeChanges(20)
@@ -220,6 +228,8 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	}
 }
 
+// A drill must return no error, but must not be Proven, if it is run against another replica than
+// the one that was backed up, or if the only document has changed since the backup.
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.takeSnapshot(true)
@@ -236,6 +246,9 @@ func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	}
 }
 
+// A SampleAboveBytes of 1 makes each drill read only a sample, a different sixteenth of the data
+// for each Round. A sampled drill must be Proven only if it compared something, and the 16 samples
+// together must compare as much as one full drill.
 func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 	f := newFixture(t, 3, true)
 	for i := range 20 {

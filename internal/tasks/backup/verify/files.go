@@ -37,7 +37,7 @@ type Expect struct {
 	// Timeline is the name of the timeline whose log the task is shipping.
 	Timeline     string
 	Tx           storage.TxID // the last transaction shipped to Timeline's log
-	ClusterIndex uint64       // index of the last cluster data shipped with that log
+	ClusterIndex uint64       // archive.ClusterFile.Index of the last cluster data shipped with that log
 	// LogSince is the start of the period that must be restorable from the log: retention may have
 	// deleted the log of earlier transactions, but not of later ones. If it is zero, a log may
 	// begin anywhere.
@@ -61,7 +61,7 @@ type Report struct {
 
 	ProblemCount int
 	Problems     []Problem // the first ProblemsMax problems
-	Warnings     []string  // files that could not be verified, and findings that may be harmless
+	Warnings     []string  // files that could not be verified, and irregularities that may be harmless
 }
 
 // Err returns an error of kind fault.Corrupt if there are problems.
@@ -176,10 +176,10 @@ func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Ca
 	return found, nil
 }
 
-// confirmFindings drops the findings that concurrent retention may have caused. first and second
-// are the findings of the two listings, and c is the second listing. The result has the findings
-// that both listings show, and those of readFindings whose file c still refers to or reports as
-// damaged.
+// confirmFindings drops the findings that concurrent retention may have caused. The slices first
+// and second are the findings of the two listings, and c is the catalog of the second listing. The
+// result has the findings that both listings show. It also has each finding from reading a file
+// (readFindings), provided that the second listing still needs that file or reports it as damaged.
 func confirmFindings(c *archive.Catalog, first, second, readFindings []finding) []finding {
 	inFirst, inSecond, needed := findingNames(first), findingNames(second), hashedObjects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })

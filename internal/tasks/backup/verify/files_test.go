@@ -80,7 +80,7 @@ func TestFiles_DetectsEachFault(t *testing.T) {
 			if slices.Equal(after, before) {
 				continue
 			}
-			f.target = f.target.Clone() // drop the recorded calls
+			f.target = f.target.Clone() // the clone forgets the calls that the fake target has recorded so far
 			f.target.SetFile(name, after)
 			r := f.verify()
 			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) ||
@@ -96,9 +96,12 @@ func TestFiles_DetectsEachFault(t *testing.T) {
 // Each case names a file, and the restore points that are lost if that file is deleted, shortened
 // or altered. end(i) is the last transaction of snapshot i.
 //
-// The subtests reuse the fixture to check the cursor, and to check that neither a faulty download
-// nor concurrent retention is reported as damage. The last subtest deletes some of the expired
-// files during one call to the target; the later the call, the more files it deletes.
+// The subtests reuse the fixture. The first one checks that Options.Cursor resumes a verification
+// that BudgetBytes has interrupted. The others check that neither a faulty download nor the
+// concurrent deletion of expired files by the retention policy is reported as damage. In them, the
+// loop variable `no` is the number of the call to the target that is disturbed, and samples the
+// first 40 or 45 calls. The last subtest deletes some of the expired files during that call; the
+// later the call, the more files it deletes.
 func TestFiles_ReportsAffectedRestorePointsAndNoFalseDamage(t *testing.T) {
 	f := newFixtureWithAllFileKinds(t, false)
 	c := must(archive.List(t.Context(), f.target, nil))
@@ -173,6 +176,8 @@ func TestFiles_ReportsAffectedRestorePointsAndNoFalseDamage(t *testing.T) {
 	})
 }
 
+// A gap is a range of transactions whose log was never shipped. Unlike a lost log file, it is not
+// damage.
 func TestFiles_AcceptsGapsAndRequiresKey(t *testing.T) {
 	f := newFixture(t, 1, true)
 	f.startLog()

@@ -26,6 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
+// owner identifies the database and the backup task of all backups in these tests.
 var owner = archive.Owner{DatabaseID: "shop-id", Task: 3}
 
 func must[T any](v T, err error) T {
@@ -66,10 +67,12 @@ type fixture struct {
 	key       *archive.Key
 	scratchFS vfs.FS
 	timeline  archive.Timeline
-	logHold   *storage.LogHold
+	// logHold retains the journal records that shipLog has yet to store. startLog sets it.
+	logHold *storage.LogHold
 	// clusterMark is where the last shipCluster left off, so that the next one writes a delta.
 	clusterMark *clusterdata.Mark
-	// clusterIndex is the index of the last file that shipCluster wrote.
+	// clusterIndex is the archive.ClusterFile.Index of the last file that shipCluster wrote. It
+	// grows with the Raft log.
 	clusterIndex  uint64
 	lastManifests map[archive.Kind]*archive.Manifest
 	// expect describes the files written so far, for verify.Files.
@@ -183,6 +186,8 @@ func (f *fixture) exportEnv(m *archive.Manifest, env *storage.Env, since storage
 	return e
 }
 
+// takeLogicalBackup stores an export of the database as a full or an incremental backup. "test" is
+// the name of the hold that retains tombstones for the next incremental backup.
 func (f *fixture) takeLogicalBackup(full bool) *archive.Manifest {
 	m := f.beginBackup(archive.Logical, full)
 	var after logical.Point
@@ -200,7 +205,8 @@ func (f *fixture) takeLogicalBackup(full bool) *archive.Manifest {
 	return f.finishBackup(m)
 }
 
-// startLog starts log shipping at the last commit.
+// startLog starts log shipping at the last commit. Calling it again skips the commits that have not
+// been shipped yet, which leaves a gap in the log.
 func (f *fixture) startLog() {
 	f.logHold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
 	noError(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))

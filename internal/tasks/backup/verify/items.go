@@ -21,10 +21,11 @@ import (
 
 // item is a piece of data in the running database that a logical backup must contain: a document, a
 // revision, a conflicting version, one counter, or the entries of one time series segment. The
-// restored copy has different rows and etags, so an item is looked up there by id and name.
+// restored copy has different rows and etags, so an item is looked up there by its fields id and
+// name.
 //
-// id is the document ID. from and to bound the entries of a time series segment. sum is the hash of
-// the item in the running database.
+// The field id is the document ID. The fields from and to are the times of the first and last
+// entries of a time series segment. The field sum is the hash of the item in the running database.
 type item struct {
 	rowID
 	id       string
@@ -35,7 +36,8 @@ type item struct {
 
 // compareItems compares the database with a restored logical backup that ends at backupEtag. The
 // restore has already checked the numbers of documents, revisions and conflicts against the backup,
-// so the copy has no extra items of these kinds.
+// so the copy has no extra items of these kinds. Any document of the copy that was not compared has
+// therefore been changed or deleted since, and is counted in ChangedSince.
 func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 	kinds := bundle.NewKinds(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
 	for after := int64(0); after < backupEtag; {
@@ -62,9 +64,9 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 	return err
 }
 
-// appendItems appends the items in one row of the running database; a counter group yields one item
-// per counter. It skips the counters and time series of a document that is deleted, is in conflict,
-// or was written after backupEtag.
+// appendItems appends the items in one row of the running database. A row of counters, called a
+// counter group, yields one item per counter. appendItems skips the counters and time series of a
+// document that is deleted, is in conflict, or was written after backupEtag.
 func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, backupEtag int64) ([]item, error) {
 	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {

@@ -20,8 +20,10 @@ var kindNames = map[bundle.Kind]string{
 	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
 }
 
-// visitChanges calls read for the changes with etags in (after, upTo], as many as fit in one short
-// transaction. It returns the etag that it reached.
+// visitChanges passes the changes with etags in (after, upTo] to the function visit, as many as fit
+// in one short transaction. It returns the etag that it reached, after which the next call
+// continues. It never stops between rows that share an etag, since that call would skip the rest of
+// them.
 func visitChanges(
 	db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error,
 ) (reached int64, err error) {
@@ -154,8 +156,9 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64
 	return nil
 }
 
-// matchRow finds a row of the running database among the rows of the copy, and removes it from
-// copied.
+// matchRow compares a row of the running database with its counterpart among the rows of the copy.
+// If they match, it counts the row and removes it from the map copied. Otherwise it returns a
+// *MismatchError.
 func (d *drill) matchRow(copied map[rowID]rowDigest, row rowDigest) error {
 	copiedRow, ok := copied[row.rowID]
 	if !ok {

@@ -21,6 +21,8 @@ type scratch struct {
 // ScratchDir returns the directory below tempDir that the drills of a task use.
 func ScratchDir(tempDir string, o archive.Owner) string { return path.Join(tempDir, "drill-"+o.Tag()) }
 
+// openScratch creates and locks dir, and deletes any copy that an earlier drill left there. It
+// fails if another drill of the task holds the lock.
 func openScratch(fsys vfs.FS, dir string) (*scratch, error) {
 	s := &scratch{fs: fsys, dir: dir}
 	err := fsys.MkdirAll(dir)
@@ -45,8 +47,9 @@ func (s *scratch) close() error {
 	return errors.Join(s.fs.RemoveAll(s.copyDir()), s.lock.Close(), s.fs.RemoveAll(s.dir))
 }
 
-// throttledFS calls wait before each read and write. All I/O of a drill goes through it, so an
-// error from wait also cancels code that takes no context, such as storage.Check.
+// throttledFS calls its function wait before each read and write. All I/O of a drill goes through
+// this file system, so an error from that function also cancels code that takes no context, such as
+// storage.Check.
 type throttledFS struct {
 	vfs.FS
 	wait func(bytes int) error

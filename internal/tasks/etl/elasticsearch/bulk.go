@@ -38,8 +38,9 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	return nil
 }
 
-// send writes or deletes entries, in as few requests as their size allows. The version type
-// external_gte makes the server reject a write only if it has a higher version than d.version.
+// send writes or deletes entries, in as few requests as their size allows. Each item has the
+// external version d.version. With the version type external_gte, the server rejects an item only
+// if the entry that it has stored has a higher version.
 //
 // If the server rejects an entry for its content, send adds the reason to refused, with
 // entry.change as the key. refused may be nil if all entries are deletes.

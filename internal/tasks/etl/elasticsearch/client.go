@@ -24,7 +24,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// client sends requests to the first node that responds, and sticks with that node.
+// client sends requests to the first Elasticsearch node that responds, and sticks with that node,
+// which is nodes[current].
 type client struct {
 	http          *http.Client
 	nodes         []*url.URL

@@ -15,9 +15,9 @@ import (
 type destination struct {
 	options load.Options
 	client  *client
-	// indexes holds the indexes that the transform may write to, by lower-case name: those that its
-	// script names literally, and all declared ones if the script computes names. Without a script,
-	// each collection has an index of the same name.
+	// indexes holds the indexes that the transform may write to, by lower-case name: the ones that
+	// its script names literally, and also all of Definition.ElasticIndexes if the script computes
+	// names. Without a script, each collection has an index of the same name.
 	indexes map[string]index
 
 	version int64 // external version of the last batch

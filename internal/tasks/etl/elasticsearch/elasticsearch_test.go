@@ -75,6 +75,10 @@ func openDestination(t *testing.T, urls ...string) load.Destination {
 	return d
 }
 
+// Each expected step is written as its action, index, entry ID and body. The index "log" is
+// insert-only, so the ID of its entry has a hash of the change vector, and nothing is deleted from
+// it. The document orders/gone produces no entries, so it occurs only in the query for outdated
+// entries.
 func TestRender_NamesEntriesSoThatRepeatsOverwrite(t *testing.T) {
 	r := must(openDestination(t, "http://search.invalid").Render(&load.Batch{Changes: []load.Change{orderChange("Orders/1", "Orders", "orders", "Log"), orderChange("orders/gone")}}))
 	var got []string

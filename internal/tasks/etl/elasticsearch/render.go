@@ -24,11 +24,11 @@ type indexOps struct {
 	replaced map[int]string
 }
 
-// entry is one item of a bulk request.
+// entry is one item of a bulk request: an entry to write, or the ID of an entry to delete.
 type entry struct {
 	change int // position of its change in Batch.Changes
 	id     string
-	source []byte // nil for a delete
+	source []byte // the entry's JSON, which Elasticsearch calls _source; nil for a delete
 }
 
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
@@ -99,9 +99,9 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 
 // entryID returns the ID of a document's nth entry in an index, counting from 0. The first entry
 // has the document's ID. The others are numbered from 2 and end in "|", which no document ID does:
-// orders/1|2|. If version is not empty, every ID includes its hash, so that the entries of
-// different versions coexist: orders/1|<hash>|1|. An ID that would be too long is replaced by its
-// hash.
+// orders/1|2|. If changeVector is not empty, every ID includes its hash, so that the entries of
+// different versions of the document coexist: orders/1|<hash>|1|. An ID that would be too long is
+// replaced by its hash.
 func entryID(document, version string, n int) string {
 	id := document
 	switch {

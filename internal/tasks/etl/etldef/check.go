@@ -99,7 +99,8 @@ func checkSeconds(property string, seconds *int) error {
 }
 
 // checkNames checks that list has at most limit items, and that each has a valid name that is
-// unique, ignoring case. property contains a %d for the index.
+// unique, ignoring case. property is the path of a name in the definition, for errors, with a %d
+// for the item's position in list.
 func checkNames[T any](property string, list []T, limit int, nameOf func(T) string) error {
 	if len(list) > limit {
 		return invalidf(property[:strings.LastIndex(property, "[")], "there are %d, and the limit is %d", len(list), limit)

@@ -10,6 +10,8 @@ import (
 
 const minimalProperties = `"ConnectionStringName":"dw","Transforms":[{"Collections":["Orders"]}]`
 
+// Each case has the JSON properties of a definition, and a part of the expected error, or "" if the
+// definition is valid.
 func TestCheck_NamesTheInvalidProperty(t *testing.T) {
 	check := func(properties, want string) {
 		t.Helper()

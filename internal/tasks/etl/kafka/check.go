@@ -13,7 +13,8 @@ import (
 )
 
 // Check checks the brokers, topics and permissions. It begins no transaction, which would fence the
-// producer of the running task.
+// producer of the running task. If the definition has no transforms, only the connection string is
+// being checked, and there is no transactional ID to test.
 func (d *destination) Check(ctx context.Context) load.Report {
 	client, err := d.newClient()
 	if err != nil {

@@ -130,8 +130,9 @@ func (c *consumer) backlog() (n int64) {
 	return n
 }
 
-// newMessage converts a record; a control record becomes a marker. The message's ID is that of a
-// CloudEvent, in the headers or in the body, or else the header message-id.
+// newMessage converts a record; a control record becomes a marker (consume.Message.Marker). If the
+// record is a CloudEvent, the message gets the event's ID, from the headers or from the body.
+// Otherwise its ID is the header message-id.
 func newMessage(r *kgo.Record, logID string) consume.Message {
 	m := consume.Message{
 		Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl(),

@@ -1,9 +1,10 @@
 // Package kafka connects to Kafka in both directions: as the destination of an ETL task, and as the
-// consumer of a queue sink.
+// consumer of a queue sink. In this package, a sink is always a queue sink: a task that stores
+// messages as documents.
 //
 // Start at NewDestination (destination.go) or NewConsumer (consumer.go). settings.go parses
 // connection strings, whose options have the names of librdkafka. docs/adr/0100-message-brokers.md
-// explains why the consumer joins no group, and why a fenced producer retries.
+// explains why the consumer joins no consumer group, and why a fenced producer retries.
 //
-// The only goroutines belong to the library's client, and end with Close.
+// The only goroutines belong to the client of the Kafka library (kgo.Client), and end with Close.
 package kafka

@@ -13,7 +13,7 @@ const (
 	// decompression.
 	fetchBytesDefault = 8 << 20
 	// batchOverheadBytes and headerOverheadBytes are the most that the wire format adds to a record
-	// that is alone in its batch, and to each of its headers.
+	// that is alone in its Kafka record batch, and to each of the record's headers.
 	batchOverheadBytes  = 128
 	headerOverheadBytes = 6
 	// topicBytesMax is Kafka's limit for the name of a topic.

@@ -27,8 +27,8 @@ const (
 	earliestTimestamp = -2
 )
 
-// refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
-// except on the first call.
+// refreshPartitions starts reading the partitions that the consumer does not read yet. stored has
+// the offsets that the sink has stored, by topic. Only Open passes it; later calls pass nil.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
 	cluster, err := describeTopics(ctx, c.client, c.options.Queues)
 	if err != nil {
@@ -36,7 +36,8 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 	}
 	c.refreshedAt = time.Now()
 	var added []topicPartition
-	newTopics := map[string]bool{} // topics without stored offsets
+	// topics seen for the first time in this call, for which the sink has stored no offsets
+	newTopics := map[string]bool{}
 	for i := range cluster.Topics {
 		described := &cluster.Topics[i]
 		name, logID := topicName(described), topicLogID(cluster, described)
@@ -64,7 +65,7 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 }
 
 // topicLogID returns an ID that distinguishes a topic from other topics of the same name: its topic
-// ID, or the cluster ID if the brokers are too old to have topic IDs.
+// ID, or the ID of the Kafka cluster if the brokers are too old to have topic IDs.
 func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
@@ -77,15 +78,15 @@ func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) s
 
 // assign chooses the start offsets of partitions, and starts reading them. It takes the first of
 // these that applies:
-//   - the offset that the sink has stored;
-//   - for a topic in newTopics whose Start is consume.Configured, the offset of the configured
-//     consumer group;
-//   - for a topic in newTopics, the end of the partition if the sink skips the backlog;
+//   - the offset that the sink has stored, unless it belongs to an earlier topic of the same name;
+//   - for a topic in topicsWithoutOffsets whose Start is consume.Configured, the offset of the
+//     configured consumer group;
+//   - for a topic in topicsWithoutOffsets, the end of the partition if the sink skips the backlog;
 //   - the beginning of the partition.
 //
 // A partition that is added to a topic later is therefore read from its beginning. For each offset
-// that was not stored, assign queues a marker at the preceding offset, so that the sink stores the
-// start.
+// that was not stored, assign queues a marker at the preceding offset (see consumer.markers), so
+// that the sink stores the start.
 func (c *consumer) assign(
 	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
 ) error {
@@ -176,7 +177,7 @@ func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition,
 
 // groupOffsets returns the committed offsets of the consumer group in the option group.id, so that
 // a sink can take over from another consumer. It never reads the default group, which is named
-// after the sink, because a sink of the same name in another cluster commits there too.
+// after the sink, because a sink of the same name in another Rookery cluster commits there too.
 func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition) (map[topicPartition]int64, error) {
 	offsets := map[topicPartition]int64{}
 	if len(partitions) == 0 || c.parsedOptions["group.id"] == "" {

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// optionSpec describes the valid values of one of the ConnectionOptions: one of values if that is
-// set, a number between from and to if to is set, or else any string.
+// optionSpec describes the valid values of one of the ConnectionOptions. If the field values is
+// set, it lists them. If numberMax is set, the value is an integer from numberMin to numberMax.
+// Otherwise any string is valid.
 type optionSpec struct {
 	values   []string
 	from, to int

@@ -53,7 +53,7 @@ func recordBytes(r *kgo.Record) int {
 	return n
 }
 
-// Steps returns one step for each record. The key of a record is shown as its ce_partitionkey
+// Steps describes each record for a dry run. The key of a record is shown as its ce_partitionkey
 // header.
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))

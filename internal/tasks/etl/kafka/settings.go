@@ -63,8 +63,8 @@ func parseSeeds(servers string) ([]string, error) {
 }
 
 // configureTLS sets s.tls if security.protocol is SSL or SASL_SSL, or if the protocol is not set
-// and useNodeCertificate implies TLS. Without TLS, it rejects certificates and a node that requires
-// TLS.
+// and useNodeCertificate implies TLS. For a connection without TLS, it returns an error if any
+// certificate is configured, or if the database requires TLS (connection.Node.RequireTLS).
 func (s *settings) configureTLS(useNodeCertificate bool) error {
 	authority, certificate, key := s.parsedOptions["ssl.ca.pem"], s.parsedOptions["ssl.certificate.pem"], s.parsedOptions["ssl.key.pem"]
 	if protocol := s.parsedOptions["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !useNodeCertificate) {

@@ -21,7 +21,7 @@ type Change struct {
 	ChangeVector string
 	LastModified time.Time
 	Deleted      bool // the document was deleted, or has left the transform's collections
-	Revision     bool // the change is one of several revisions, all of which are kept
+	Revision     bool // the change is one of several revisions of the document, and the destination keeps them all
 	// Replaces is set if the output of earlier versions must be deleted first, from all targets
 	// that the script can name. A script can turn this off.
 	Replaces bool
@@ -72,7 +72,8 @@ type ColumnType struct {
 	Size int
 }
 
-// Partition is one level of the folder hierarchy: Name=Value.
+// Partition is one level of the folders in which a Parquet file is stored. The folder is called
+// Name=Value.
 type Partition struct{ Name, Value string }
 
 // Attributes holds the CloudEvent attributes that a script has set. The others are empty.

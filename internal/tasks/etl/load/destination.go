@@ -63,7 +63,8 @@ type Checkpoint struct {
 
 // Rendered is a batch in the format of its destination.
 type Rendered interface {
-	// Steps returns everything that Load sends for the documents, in order.
+	// Steps describes, for a dry run, everything that Load would send for the documents, in order.
+	// It sends nothing.
 	Steps() []Step
 }
 

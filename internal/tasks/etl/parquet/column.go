@@ -114,7 +114,9 @@ type column struct {
 // any other mixture gives a string. A double that would round one of the numbers also becomes a
 // string.
 //
-// A declared type is never widened: observe returns an error if the value does not fit it.
+// A declared type is never widened: observe returns an error if the value does not fit it. Besides
+// values of its own kind, a double column takes integers, and a string or JSON column takes
+// anything but an attachment.
 func (c *column) observe(k kind, isExact bool) error {
 	isNumber := func(k kind) bool { return k == kindInt64 || k == kindDouble }
 	if c.isDeclared {

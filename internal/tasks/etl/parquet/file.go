@@ -98,7 +98,7 @@ func readAttachment(blob load.Attachment) ([]byte, error) {
 	return content, err
 }
 
-// Steps returns one step for each file, with its schema and rows.
+// Steps describes each file for a dry run, with its schema and rows.
 func (batch files) Steps() []load.Step {
 	steps := make([]load.Step, len(batch))
 	for i, f := range batch {

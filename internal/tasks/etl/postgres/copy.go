@@ -18,8 +18,10 @@ import (
 // chunkBytes is roughly the amount of data that pgconn sends in one message.
 const chunkBytes = 60 << 10
 
-// copyLine extracts the line and the column from the context of a COPY error. If the server's
-// messages are not in English, the task finds the row by bisecting the batch instead.
+// copyLine matches the CONTEXT field (pgconn.PgError.Where) of an error in a COPY. It extracts the
+// line of the COPY data, which is the number of the row counting from 1, and the name of the
+// column, if there is one. If the server's messages are not in English, the task finds the row by
+// bisecting the batch instead.
 var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\n]*?): )?`)
 
 // Insert streams the rows of st to the server with COPY, encoding them while the server reads.
@@ -47,7 +49,8 @@ func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Co
 }
 
 // errorHidingReader replaces read errors with a fixed error, because pgconn sends the text of a
-// read error to the server.
+// read error to the server. Only io.EOF itself passes through: an error that wraps io.EOF comes
+// from an attachment that ended early, and is not the regular end of the data.
 type errorHidingReader struct{ io.Reader }
 
 func (r errorHidingReader) Read(b []byte) (int, error) {

@@ -15,12 +15,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// consumer reads each of its queues on a separate AMQP channel.
+// consumer reads each of its queues on a separate AMQP channel. A subscription, in this file, is
+// the AMQP consumer on one such channel.
 //
-// Closing the connection returns all unacknowledged messages to their queues, and a quorum queue
-// drops a message that has been returned too often. So when one queue fails, the consumer drains:
-// it cancels its subscriptions, hands the caller the messages that it holds from the other queues,
-// and only then reports the error.
+// Closing the connection returns all unacknowledged messages to their queues, and a RabbitMQ quorum
+// queue drops a message that has been returned too often. So when one queue fails, the consumer
+// drains: it cancels its subscriptions, hands the caller the messages that it holds from the other
+// queues, and only then reports the error.
 type consumer struct {
 	*address
 	options consume.Options
@@ -51,10 +52,12 @@ const consumerTag = "rookery"
 
 // queueEvent is either a message from a queue or the error that ended the subscription.
 type queueEvent struct {
-	queue           string
-	delivery        amqp.Delivery
-	err             error
-	isChannelClosed bool // set with err if the AMQP channel is closed, so that its messages can no longer be acknowledged
+	queue    string
+	delivery amqp.Delivery
+	err      error
+	// set with err if the AMQP channel is closed, so that its messages can no longer be
+	// acknowledged
+	isChannelClosed bool
 }
 
 // NewConsumer is the consume.Driver for RabbitMQ.
@@ -179,9 +182,10 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	}
 }
 
-// collect waits for one batch, which may be empty. The batch ends batchLinger after its first
-// message, or when it is full. While draining, collect returns c.failure once no messages remain,
-// or once the connection has closed, since they could then not be acknowledged.
+// collect waits for one batch. The batch ends batchLinger after its first message, or when it is
+// full. It is empty if no message arrives within countInterval. While draining, collect returns
+// c.failure once no messages remain, or once the connection has closed, since they could then not
+// be acknowledged.
 func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	timer := time.NewTimer(countInterval)
 	defer timer.Stop()
@@ -246,8 +250,9 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 	return waiting, err
 }
 
-// newMessage converts a delivery. It copies some AMQP properties to the headers. The message's ID
-// is that of a CloudEvent, in the headers or in the body, or else the AMQP message ID.
+// newMessage converts a delivery. It copies some AMQP properties to the headers. If the delivery is
+// a CloudEvent, the message gets the event's ID, from the headers or from the body. Otherwise it
+// gets the AMQP message ID.
 func newMessage(queue string, d *amqp.Delivery) consume.Message {
 	m := consume.Message{
 		Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body,

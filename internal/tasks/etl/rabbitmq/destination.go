@@ -25,9 +25,11 @@ type destination struct {
 	// returned receives the messages that the broker sends back because they reached no queue. It
 	// has capacity unconfirmedMax, because the library must never block on it.
 	returned chan amqp.Return
-	// closed receives the reason why the broker closed channel.
-	closed   chan *amqp.Error
-	declared map[route]error // result of declaring each route; the error is nil if the route exists
+	// closed receives the reason if the broker closes the AMQP channel.
+	closed chan *amqp.Error
+	// declared has the result of declaring each route, the exchange or queue that a message needs.
+	// The error is nil if the route exists.
+	declared map[route]error
 }
 
 // NewDestination is the load.Driver for RabbitMQ.
@@ -70,8 +72,8 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err e
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
-// Load declares the routes of the batch, publishes its events, and waits for the confirms. Changes
-// whose messages reached no queue are refused.
+// Load declares the exchanges and queues that the batch needs, publishes its events, and waits for
+// the confirms. Changes whose messages reached no queue are refused.
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	events, _ := r.(rendered)
 	if len(events) == 0 {
@@ -95,7 +97,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 		d.collectReturned(chunk, unroutable)
 	}
 	if len(unroutable) > 0 {
-		clear(d.declared) // a queue may have been deleted
+		clear(d.declared) // a queue may have been deleted, so check all routes again for the next batch
 	}
 	return unroutable.Err(true)
 }
@@ -147,8 +149,8 @@ var sizeLimitPattern = regexp.MustCompile(`message size \d+ is larger than (?:co
 
 // convertError classifies a publishing error: the broker is busy, it refused some of the events, or
 // publishing failed for another reason. The broker refuses a message with PRECONDITION_FAILED,
-// without saying which one. If the error has its size limit, convertError finds the events that
-// exceed it; otherwise the task has to bisect the batch.
+// without saying which one. If the error's text states the broker's size limit, convertError finds
+// the events that exceed it; otherwise the task has to bisect the batch.
 func (d *destination) convertError(err error, events rendered) error {
 	switch {
 	case errors.Is(err, errRejected):

@@ -69,10 +69,12 @@ func (s *session) declare(r route) error {
 }
 
 // declareAll ensures that the routes of all events exist before the first event is sent. With
-// SkipAutomaticQueueDeclaration it only checks them. If an exchange that the script names
-// literally, or that is named after one of the transform's collections, is unavailable, the whole
-// batch fails, and the task waits for the exchange. Any other name may have come from a document,
-// so only that document is refused.
+// SkipAutomaticQueueDeclaration it only checks them.
+//
+// A route may be missing and impossible to declare. If it is an exchange that the script names
+// literally, or that is named after one of the transform's collections, the whole batch fails, and
+// the task waits for the exchange. Any other name may have come from a document, so only that
+// document is refused.
 func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	if len(d.declared) > declaredMax {
 		clear(d.declared)

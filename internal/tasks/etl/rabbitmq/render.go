@@ -63,7 +63,7 @@ func newPublishing(e *cloudevent.Event) amqp.Publishing {
 	return p
 }
 
-// Steps returns one step for each message. The routing key and the message properties are listed
+// Steps describes each message for a dry run. The routing key and the message properties are listed
 // among the headers.
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))

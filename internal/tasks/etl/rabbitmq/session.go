@@ -22,8 +22,9 @@ type session struct {
 	conn   *amqp.Connection
 }
 
-// connect opens a connection and logs in. name is the connection name that operators see. The URL's
-// connection_timeout replaces requestTimeout, up to the length of confirmTimeout.
+// connect opens a connection and logs in. name is the connection name that operators see. The
+// timeout is requestTimeout, unless the URL sets connection_timeout. Even then it is never longer
+// than confirmTimeout.
 func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	config := amqp.Config{
 		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax,

@@ -68,7 +68,8 @@ func (td *testDatabase) changeSeries(id, name, operation string, day int) {
 
 // testCopiesExtensions checks that a transform without a script keeps the destination equal to the
 // source while attachments, counters and time series change, and when a document moves to another
-// collection.
+// collection. The document "loose" has no collection, and the prefix "INC:" makes a time series
+// incremental.
 func testCopiesExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)

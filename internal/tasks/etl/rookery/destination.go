@@ -20,8 +20,8 @@ type destination struct {
 	ids     idScheme
 
 	nodes          []string // URLs of the database's nodes, in topology order
-	node           string   // the node in use; empty before Begin
-	positionVector string   // change vector of the position document on node
+	node           string   // URL of the node in use; empty before Begin
+	positionVector string   // change vector of the position document on the node in use
 }
 
 // New is the load.Driver for Rookery and RavenDB databases. It rejects a DocumentIDPostfix that
@@ -132,8 +132,8 @@ func (d *destination) serverVersion(ctx context.Context, node string) string {
 
 // checkNoLoop returns an error if the destination is the source database itself and the transform
 // would read the documents that it writes. That is possible only if the transform writes to a
-// collection that it reads (mayKeepIDs). If the two databases also have the same name, checkNoLoop
-// compares the source replica's ID with that of each destination node.
+// collection that it reads (idScheme.mayKeepIDs). If the two databases also have the same name,
+// checkNoLoop compares the source replica's ID with the ID of the replica on each destination node.
 func (d *destination) checkNoLoop(ctx context.Context) error {
 	if d.options.SourceID == "" || !d.ids.mayKeepIDs() ||
 		!strings.HasPrefix(strings.ToLower(d.options.Source), strings.ToLower("/databases/"+d.options.Connection.Database+"/")) {

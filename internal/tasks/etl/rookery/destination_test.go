@@ -93,7 +93,8 @@ func testFencesOldOwner(db *testDatabase) {
 // wantRefused sends a valid change followed by an invalid one, and expects a *load.RefusedError
 // whose text contains want. The error must never blame the valid change; if wantChangeIdentified is
 // set, it must name the invalid one. The ID of 510 bytes exceeds the limit only with the 8 bytes of
-// its derived suffix, "/lines/1".
+// its derived suffix, "/lines/1". The other invalid changes have an attachment without a name, and
+// a time series entry with too many values.
 func testRefusesInvalidChanges(db *testDatabase) {
 	t := db.t
 	o := db.newOwner(db.newOptions("script", "Orders", "Lines"), 1)
@@ -174,6 +175,11 @@ func testDocumentInOtherCollection(db *testDatabase) {
 	}
 }
 
+// testCheckReportsProblems changes valid options in one way for each case, and expects the printed
+// load.Report to contain the given text. One case uses an API key that may only read; the test
+// finds the key in the server's response by its prefix, "rk1-". The last cases make the destination
+// the source database itself, which is a problem unless the script loads to another collection. No
+// check may write to the database.
 func testCheckReportsProblems(db *testDatabase) {
 	t := db.t
 	wantReport := func(change func(*load.Options), want string) {

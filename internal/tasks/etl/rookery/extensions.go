@@ -72,8 +72,8 @@ func (r *renderer) putAttachments(id, collection string, attachments []load.Atta
 }
 
 // putCountersAndSeries writes the commands for counters and time series, and updates existing
-// unless it is nil. If existing shows that the destination lacks a series, the series is sent whole
-// (load.Series.Missed).
+// unless it is nil. If existing shows that the destination lacks a series, there are no ranges to
+// delete from it, and the series is sent whole (load.Series.Missed).
 func (r *renderer) putCountersAndSeries(
 	id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument,
 ) error {

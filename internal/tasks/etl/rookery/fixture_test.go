@@ -57,9 +57,9 @@ func (td *testDatabase) runCommands(commandsJSON string) {
 	td.mustRequest(201, "POST", "/bulk_docs", `{"Commands":[`+commandsJSON+`]}`)
 }
 
-// newOptions returns the options for a transform that reads Orders and loads into td. The script is
-// never run, so any text will do: the destination only checks whether the transform has a script.
-// targets are the collections that the script would name.
+// newOptions returns the options for a transform that reads Orders and loads into td. The
+// destination only checks whether the transform has a script, so any text will do, except for
+// newCopier, which runs the script. targets are the collections that the script would name.
 func (td *testDatabase) newOptions(script string, targets ...string) load.Options {
 	pair, err := td.node.Admin.PEM()
 	must(td.t, err)

@@ -18,7 +18,8 @@ const noCollection = docrow.EmptyCollection
 // collection keeps its ID. Documents in other collections get IDs derived from it: the second
 // document that orders/1 loads to Lines is orders/1/lines/2.
 type idScheme struct {
-	keepsInAnyCollection bool     // the script computes its targets or is empty, so IDs may be kept in any collection
+	// the script computes its targets or is empty, so IDs may be kept in any collection
+	keepsInAnyCollection bool
 	keptCollections      []string // otherwise, the collections in which IDs may be kept
 	// derivedInfixes has, for each collection that can get derived documents, the text between the
 	// source ID and the number of such a document, such as "/lines/".
@@ -50,6 +51,8 @@ func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
+// mayKeepIDs reports whether the transform can write any document under the ID of its source
+// document.
 func (s *idScheme) mayKeepIDs() bool { return s.keepsInAnyCollection || len(s.keptCollections) > 0 }
 
 func (s *idScheme) keepsIDsIn(collection string) bool {

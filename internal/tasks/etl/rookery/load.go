@@ -15,7 +15,8 @@ import (
 )
 
 // Load sends the batch and its position in one bulk_docs request. If a document turns out to be in
-// another collection at the destination, Load looks up all documents and tries once more.
+// another collection at the destination, Load tries once more, and this time includes the batch's
+// optional lookups (commands.optionalLookups).
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	rendered, ok := r.(*commands)
 	if !ok || d.node == "" {
@@ -56,7 +57,8 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, checkpoint load.
 	return c, d.postBatch(ctx, d.node, d.batchPrefix(checkpoint, &d.positionVector), c)
 }
 
-// postBatch sends a batch, and records the new change vector of the position document.
+// postBatch sends a batch to node, and records the new change vector of the position document.
+// prefix is the result of batchPrefix, and c has the commands that follow it.
 func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
 	address := d.databaseURL(node, "/bulk_docs")
 	// Wait for the destination's replicas, so that the batch is already there if the task has to

@@ -69,9 +69,10 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 	return nodes, nil
 }
 
-// chooseSingleNode chooses the address if the topology has only one node, or no usable one. It
-// prefers address, which returned the topology, provided that the database is hosted there or nodes
-// is empty.
+// chooseSingleNode returns the one URL to use if the topology has only one node, or no usable one.
+// contactedURL is the URL that returned the topology, and usableURLs has the usable URL that the
+// topology lists, if any. It prefers contactedURL, provided that the database is hosted there or
+// there is no alternative.
 func (d *destination) chooseSingleNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}

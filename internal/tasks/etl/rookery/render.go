@@ -34,7 +34,7 @@ type command struct {
 	change       int
 }
 
-// Steps returns one step for each command.
+// Steps describes each command for a dry run.
 func (c *commands) Steps() []load.Step {
 	steps := make([]load.Step, len(c.list))
 	for i, cmd := range c.list {

@@ -64,7 +64,8 @@ func (c *checker) run(ctx context.Context) error {
 }
 
 // checkPositionTable reports whether the task will have a position table: either it exists, or the
-// account may create it.
+// account may create it. If it exists, checkPositionTable also adds any missing privileges on it to
+// the report.
 func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
 	exists, err := c.positionTableExists(ctx)
 	if err != nil {

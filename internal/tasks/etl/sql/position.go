@@ -13,10 +13,15 @@ import (
 )
 
 // PositionTable is the table in which the destination stores progress. Each transform of a task has
-// one row, which this package calls the task's row. The column task is the key (load.Options.Task),
-// term is the term of the owner that last claimed the row, batch is the number of that owner's last
-// batch, and position is the position in the change feed after the last batch. Every transaction
-// that writes data holds the lock on that row, which serializes the owners of a task.
+// one row, which this package calls the task's row. Its columns are:
+//   - task: the key, load.Options.Task;
+//   - term: the term of the owner that last claimed the row;
+//   - batch: the load.Checkpoint.Number of that owner's last batch, or 0 before its first;
+//   - position: the load.Checkpoint.Position of the last batch, an opaque text from which the task
+//     resumes in the change feed.
+//
+// Every transaction that writes data holds the lock on that row, which serializes the owners of a
+// task.
 const PositionTable = "rookery_position"
 
 // evictAfter is how long a new owner waits for the previous owner to finish its batch.
@@ -160,8 +165,9 @@ func (d *destination) savePosition(ctx context.Context, checkpoint load.Checkpoi
 	return &bookkeepingError{fmt.Errorf("save the position in %s: %w", PositionTable, err)}
 }
 
-// bookkeepingError is a failure of one of the destination's own statements. It is never attributed
-// to a document, whatever error code the server returned.
+// bookkeepingError is a failure of a statement that carries no document data: the statement that
+// begins a transaction, or the one that saves the position. It is never attributed to a document,
+// whatever error code the server returned.
 type bookkeepingError struct{ error }
 
 func (e *bookkeepingError) Unwrap() error { return e.error }

@@ -12,9 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Render converts a batch to statements. Deletes come first, in reverse order of the tables,
-// followed by inserts in table order. A foreign key therefore holds if the referenced table is
-// declared earlier.
+// Render converts a batch to statements. The deletes come first, and visit the tables in the
+// reverse of their order in the task's definition. The inserts follow, in the order of the
+// definition. A foreign key therefore holds if the referenced table is declared before the table
+// that refers to it.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	var ids []string
 	r := renderer{dest: d, tables: map[*Table]*tableInserts{}}
@@ -65,7 +66,9 @@ type renderer struct {
 	// the same columns, and can share a statement.
 	shape []byte
 
-	target string // target of the previous row; table caches its lookup
+	// target is the Target of the previous row, and the field table is the table that it names.
+	// They save a lookup for consecutive rows with the same target.
+	target string
 	table  *Table
 }
 

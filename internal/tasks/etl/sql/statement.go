@@ -85,7 +85,7 @@ func (s *Statement) InsertValues(placeholder func(n int) string) string {
 // Statements is a rendered batch.
 type Statements []*Statement
 
-// Steps returns one step for each statement, with its parameters or rows.
+// Steps describes each statement for a dry run, with its parameters or rows. It executes nothing.
 func (r Statements) Steps() []load.Step {
 	steps := make([]load.Step, len(r))
 	for i, s := range r {

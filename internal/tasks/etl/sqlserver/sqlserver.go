@@ -16,12 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
+// createPositionTable is the statement that creates the table in which each transform stores its
+// owner's term and its position.
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position nvarchar(max) NOT NULL)"
 
 // sessionSetup makes the server report row counts, reject values that it would otherwise truncate,
-// and roll back at the first error. Row counts are needed because an owner learns that it has been
-// fenced when its update of the position matches no row.
+// roll back at the first error, and return long values in full (TEXTSIZE). Row counts are needed
+// because an owner learns that it has been fenced when its update of the position matches no row.
 const sessionSetup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
 
 func placeholder(n int) string { return "@p" + strconv.Itoa(n) }
@@ -77,7 +79,8 @@ type dialer struct {
 func (d dialer) HostName() string { return d.host }
 
 // connect opens a session with the server at address. A DialTimeout of -1 turns off the driver's
-// own timeout, so that only ctx limits the attempt.
+// own timeout, so that only ctx limits the attempt. The PacketSize is the largest that SQL Server
+// allows on an encrypted connection.
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config := msdsn.Config{
 		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"},
@@ -109,6 +112,9 @@ var columnKinds = map[string]sql.Kind{
 	"binary": sql.Binary, "varbinary": sql.Binary, "image": sql.Binary,
 }
 
+// readColumns returns the columns of t, or none if the table does not exist or the account may not
+// see it. A column's scale is its number of fractional-second digits, except that the type datetime
+// always takes three.
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx,
 		"SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id",
@@ -126,6 +132,8 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 	return all, err
 }
 
+// hasIDIndex reports whether an index of t begins with the ID column. It also returns true for a
+// view, for which that cannot be determined.
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	rows, err := s.Query(ctx, "SELECT 1 WHERE OBJECTPROPERTY(OBJECT_ID(@p1), 'IsView') = 1 OR EXISTS (SELECT 1 FROM sys.index_columns "+
 		"WHERE object_id = OBJECT_ID(@p1) AND key_ordinal = 1 AND COL_NAME(object_id, column_id) = @p2)", t.Quoted, t.IDColumn)

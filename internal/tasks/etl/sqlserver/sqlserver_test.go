@@ -184,6 +184,9 @@ func TestLoad_SendsStatementsAndClassifiesErrors(t *testing.T) {
 	}
 }
 
+// The first server denies DELETE (error 229), and returns no rows for the query that looks for an
+// index on the ID column. The second connection string lacks Encrypt=False, and so requires TLS,
+// which the fake server does not support.
 func TestCheck_ReportsMissingPrivilegeAndRequiresTLS(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	s.setReply("DELETE", reply{errorNumber: 229})

@@ -20,7 +20,7 @@ import (
 // transaction.
 type Result struct {
 	Change load.Change
-	Output []string // lines written by console.log and output
+	Output []string // lines that the script printed with console.log() or output()
 	Skip   bool     // there is nothing to send
 	Bytes  int      // approximate number of bytes to send, including attachments
 }
@@ -33,9 +33,11 @@ type run struct {
 	tx          storage.Tx
 	feedRow     *feed.Row
 
-	out              Result
-	inBehavior       bool     // a behavior function is running
-	computedTargets  []string // targets whose names the script computed; numbered after Transformer.targets
+	out        Result
+	inBehavior bool // a behavior function is running
+	// computedTargets has the targets whose names the script computed. The numbers by which the
+	// script passes them to Emit continue after the indexes of Transformer.targets.
+	computedTargets  []string
 	loadedExtensions []loadedExtension
 	// bodyBytes is the total size of the JSON bodies of the output rows.
 	bodyBytes     int
@@ -44,9 +46,9 @@ type run struct {
 	scratch
 }
 
-// scratch holds the buffers that are reused from one run to the next. The body of an output row is
-// assembled in text and parsed into parsed, before it is copied into the row. Apply does not keep
-// buffers that have grown unusually large.
+// scratch holds the buffers that are reused from one run to the next. The JSON of an output row's
+// body is assembled in the field text, parsed into the field parsed, and then copied into the row.
+// Apply does not keep buffers that have grown unusually large.
 type scratch struct {
 	parser     jsondoc.Parser
 	parsed     []byte

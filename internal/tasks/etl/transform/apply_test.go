@@ -53,11 +53,13 @@ func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 	}
 }
 
-// The function for Orders keeps the earlier output of the document "kept", both when it is written
-// and when it is deleted. Quotes fall to the function for all collections, which deletes output
-// only when the document is deleted. The Kafka task sends no deletes, and first reads when all
-// documents are gone, so it sends nothing. A task for all documents skips the system collection
-// @etl.
+// The delete behavior function for Orders keeps the earlier output of the document "kept", both
+// when it is written and when it is deleted. Quotes has no function of its own, so the function for
+// all collections applies, which deletes the output only when the document is deleted. The
+// transform lists Orders a second time in lower case, which must not duplicate any change.
+//
+// The Kafka task sends no deletes. It does not read the feed until all documents have been deleted,
+// so it has nothing to send. A task for all documents skips the system collection @etl.
 func TestApply_BehaviorFunctionsSelectDeletes(t *testing.T) {
 	s := newSourceDB(t)
 	twoCollections := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
@@ -79,6 +81,8 @@ func TestApply_BehaviorFunctionsSelectDeletes(t *testing.T) {
 	behaviorTask.wantChanges("=q Orders{}")
 }
 
+// The SQL task adds a row for each revision, and sends nothing for the delete. The task of the type
+// Raven replaces the document with each revision in turn, and then deletes it.
 func TestApply_SendsEachRevision(t *testing.T) {
 	s := newSourceDB(t)
 	s.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
@@ -91,6 +95,9 @@ func TestApply_SendsEachRevision(t *testing.T) {
 	s.newTask(ravenDef, revisions).wantChanges(`=o Orders{"a":1}`, `=o Orders{"a":2}`, "-o")
 }
 
+// A document without an ID or a collection gets the made-up ID orders/test, and the transform's
+// collection. Each expected string is a change in the notation of describe (see fixture_test.go),
+// the text of an error, or "skipped".
 func TestApplyDocument_TransformsUnstoredDocument(t *testing.T) {
 	s := newSourceDB(t)
 	task := s.newTask(sqlDef, ordersTransform("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))

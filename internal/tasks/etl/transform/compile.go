@@ -13,8 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// allPositionsBytes is the space that the encoded change feed positions of all transforms of a task
-// may use together. The rest of the task's progress record is for the status of each transform.
+// allPositionsBytes is the space that Source allows the encoded change feed positions of all
+// transforms of a task together. The rest of the task's progress record is for the status of each
+// transform. Package etl replaces this allowance with its own, lower limit for the cursor of a
+// running transform.
 const allPositionsBytes = 40 << 10
 
 // Transformer is a compiled transform.
@@ -25,8 +27,8 @@ type Transformer struct {
 
 	program  *script.Program // nil if there is no script and documents are sent unchanged
 	fastPath []fastLoad      // the script's statements, if they can run without the engine
-	// rewritten is the script with the optional chains that wrap has inserted. It maps the
-	// positions in errors back to the original text.
+	// rewritten is the script with the optional chaining operators (?.) that Transformer.wrap has
+	// inserted. It maps the positions in errors back to the original text.
 	rewritten script.RewrittenSource
 	// targets lists the targets that are known before the script runs.
 	targets []string

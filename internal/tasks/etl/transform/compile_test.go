@@ -62,6 +62,8 @@ func TestCompile_FindsTargets(t *testing.T) {
 	wantTargets(kafkaDef, "function varchar(s) { return s }\nloadToA({a: varchar(1), partitionBy: 2})", "[A] false")
 }
 
+// Compile must not panic on any script, and may reject one only with an error of the kind
+// fault.Invalid or fault.TooLarge.
 func FuzzCompile(f *testing.F) {
 	f.Add("loadToOrders({a: varchar(this.a)}); function deleteDocumentsBehavior(id) { return `${id}` }")
 	f.Add("loadTo('")

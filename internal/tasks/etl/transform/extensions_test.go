@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The expected changes are in the notation of describe (see fixture_test.go). A message carries the
-// attachment's content in base64 ("b25l" is "one"), and an SQL row carries it as a blob.
+// The expected changes are in the notation of describe (see fixture_test.go). A Kafka message
+// carries the attachment's content in base64 ("b25l" is "one"), and an SQL row carries it as a
+// blob.
 //
 // copyTask has no script, so it also gets a change for each write to a counter or a time series.
 // Such a change includes the document's body only if the document itself comes later in the feed.
-// The document's own change names the series without its entries, "Heat()", unless the row is read
-// again with Cursor.Get.
+// The document's own change names the series without its entries, "Heat()", unless the feed row is
+// read again with Cursor.Get, as for a retry.
 func TestApply_SendsAttachmentsCountersAndSeries(t *testing.T) {
 	s := newSourceDB(t)
 	changeCounter := func(kind counter.OpKind) {

@@ -10,7 +10,11 @@ import (
 )
 
 // Each script also runs with a suffix that has no effect but rules out the fast path, so that the
-// engine runs it.
+// engine runs it. Both runs must give the same change, size and error.
+//
+// The table maps each script to whether it qualifies for the fast path. The scripts that do not
+// qualify have, in order, a duplicate key, an integer key, an inherited property, arithmetic, and a
+// second line that continues the call.
 func TestApply_FastPathMatchesEngine(t *testing.T) {
 	if strconv.IntSize < 64 {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")

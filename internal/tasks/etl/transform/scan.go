@@ -14,17 +14,19 @@ const loadPrefix = "loadTo"
 type scriptInfo struct {
 	first map[string]javascript.Token // first occurrence of each name, including property names
 	uses  map[string]int              // number of occurrences of each name
-	// maybeDefined has the names that occur other than as the callee of a call, so the script may
-	// define them.
+	// maybeDefined has the names that the script may define: those with an occurrence that is
+	// neither a function call nor a property access (a name after a dot).
 	maybeDefined map[string]bool
 	calls        []javascript.Token // function calls, excluding method calls
-	loaders      []string           // names such as loadToOrders
+	// distinct names such as loadToOrders that the script uses without declaring them
+	loaders []string
 	// targets lists the targets that the script names literally, as in loadToOrders or
 	// loadTo('Orders', ...).
 	targets        []target
 	computedTarget *javascript.Token  // a loadTo whose target is not a literal
 	functions      []javascript.Token // names of the functions that the script declares at the top level
-	behaviors      []javascript.Token // the subset of functions that are behavior functions
+	// the behavior functions among functions; set later, by Transformer.resolveBehaviors
+	behaviors []javascript.Token
 }
 
 // target is the name of a loadTo target, with its position in the script.
@@ -64,7 +66,8 @@ func scanScript(source string) *scriptInfo {
 				info.functions = append(info.functions, t)
 			}
 		case tokenAt(i+1).Is("(") && !tokenAt(closers[i+1]+1).Is("{"):
-			// If a brace follows, this is a method definition.
+			// name(...) is a call. With a brace after the closing parenthesis, it would be a method
+			// definition, which the default case handles.
 			info.calls = append(info.calls, t)
 		default:
 			info.maybeDefined[t.Text] = true

@@ -76,6 +76,8 @@ func (t *Transformer) wrap(info *scriptInfo) (err error) {
 	return err
 }
 
+// framePositionPattern matches the line and the column of a frame in a JavaScript stack trace, as
+// in "script:3:14".
 var framePositionPattern = regexp.MustCompile(`script:(\d+):(\d+)`)
 
 // convertError converts the error of a run to an *Error if the script or the document caused it. It

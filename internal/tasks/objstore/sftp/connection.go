@@ -73,9 +73,9 @@ func (c *connection) receive(r io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// withClient calls requests with the SFTP client. requests should finish quickly: if ctx is
-// canceled and requests does not return within cancelGrace, the connection is closed. Any error
-// other than an SFTP status response, such as "no such file", also ends the connection.
+// withClient calls fn with the SFTP client. fn should finish quickly: if ctx is canceled and fn
+// does not return within cancelGrace, the connection is closed. An error from fn also ends the
+// connection, unless it is a status response of the SFTP server, such as "no such file".
 func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client)
 	return c.withClientEvenIfCanceled(ctx, requests)
 }
 
-// withClientEvenIfCanceled is like withClient, but calls requests even if ctx is already canceled.
+// withClientEvenIfCanceled is like withClient, but calls fn even if ctx is already canceled.
 func (c *connection) withClientEvenIfCanceled(ctx context.Context, requests func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)
@@ -109,6 +109,8 @@ func (c *connection) withClientEvenIfCanceled(ctx context.Context, requests func
 	return err
 }
 
+// addWaiting adds delta to the number of calls that are waiting for the server. It starts the stall
+// timer for the first such call, and stops it after the last.
 func (c *connection) addWaiting(delta int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

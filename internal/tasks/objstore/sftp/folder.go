@@ -220,8 +220,9 @@ func (f *Folder) Close() error {
 }
 
 // convertError converts the error of an SFTP call, which may be nil, for the callers of the target.
-// A missing permission becomes an *objstore.RefusedError, which is not retried. action and name
-// describe the call in error messages.
+// A missing permission on the server becomes an *objstore.RefusedError, which is not retried. A
+// network error can match fs.ErrPermission too, but does not come from the server, and is returned
+// unchanged. action and name describe the call in error messages.
 func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	status, _ := errors.AsType[*sftp.StatusError](err)
 	_, isNetworkError := errors.AsType[*net.OpError](err)

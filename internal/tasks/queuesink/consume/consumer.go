@@ -8,8 +8,8 @@ import (
 )
 
 // Consumer reads the queues of one script. Its methods are not called concurrently, and must return
-// soon after their context is canceled. After an error, the sink calls Close and starts over with
-// Open.
+// soon after their context is canceled. After an error, the sink calls Close, and then creates and
+// opens a new Consumer.
 type Consumer interface {
 	// Open connects to the broker. A broker with offsets resumes from the offsets in stored, which
 	// is keyed by queue name.
@@ -69,7 +69,7 @@ type Message struct {
 
 // Position locates a message in its topic.
 type Position struct {
-	Log       string // distinguishes the topic from others with the same name, past or present
+	Log       string // an opaque ID that distinguishes the topic from others with the same name, past or present
 	Partition int32
 	Offset    int64
 }

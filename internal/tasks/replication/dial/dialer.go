@@ -68,14 +68,18 @@ func (d *Dialer) Close() {
 
 // attempt is one connection attempt.
 type attempt struct {
-	url   string
-	force bool // ask the node to serve the connection even though it prefers another node
+	url string
+	// ask the node, with the parameter "here", to serve the connection even though it prefers
+	// another node
+	force bool
 }
 
 // Connect tries addresses until a node accepts the connection, in this order: the last one that
 // worked, those in the connection string, and those learned from the other cluster. If a node
 // refers the caller to other nodes, Connect tries those next (see misdirectedError.nextAttempts).
-// No attempt is repeated, and their number is limited, so that referrals cannot continue forever.
+// If that node is willing to serve as a fallback (Response.Otherwise), it is tried again later, so
+// its referral is not recorded as a failure. No attempt is repeated, and their number is limited,
+// so that referrals cannot continue forever.
 //
 // query holds the route's parameters other than the database. The connection is closed when ctx is
 // canceled. If all attempts fail, the error is an *UnreachableError.

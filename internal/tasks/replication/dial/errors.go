@@ -47,9 +47,9 @@ type misdirectedError struct{ Response }
 
 func (e *misdirectedError) Error() string { return e.Why }
 
-// nextAttempts returns the attempts to make after the node at the address from has sent this
-// response. If that node is willing to serve as a fallback, they are the preferred node and then
-// from again, with force set. If it is not, they are all the nodes that it named.
+// nextAttempts returns the attempts to make after the node at referrerURL has sent this response.
+// If that node is willing to serve as a fallback, they are the preferred node and then referrerURL
+// again, with force set. If it is not, they are all the nodes that it named.
 func (e *misdirectedError) nextAttempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
@@ -68,8 +68,11 @@ var (
 	errOldRelease = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
 )
 
-// explainRefusal asks a server that has refused the connection for its product and version. If they
-// are the cause, it returns an error that says so. Otherwise it returns fallback.
+// explainRefusal asks a server that has refused the connection for its product and version, in
+// order to recognize two causes. The server may be RavenDB, whose HTTP API Rookery is compatible
+// with, and which answers the version request without naming Rookery as its product. Or it may be a
+// release of Rookery that does not have the replication route yet. For any other cause,
+// explainRefusal returns fallback.
 func (d *Dialer) explainRefusal(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reducer is a compiled reduce. AppendKey appends the values by which a map result is grouped, and
-// Reduce appends the result for the rows of one group, as a jsondoc.Doc.
+// Reducer is a compiled reduce. Its inputs, called rows, are map results or its own earlier
+// results. AppendKey appends the values by which a row is grouped, and Reduce appends the result
+// for the rows of one group, as a jsondoc.Doc.
 type Reducer interface {
 	AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error)
 	Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)

@@ -55,8 +55,8 @@ type Delivery struct {
 	At        load.Checkpoint
 }
 
-// Store is the system behind any number of destinations. The zero value accepts everything, and
-// keeps no positions.
+// Store simulates an external system. Any number of destinations, which Driver creates, can write
+// to it. The zero value accepts everything, and returns no position from Begin.
 type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
