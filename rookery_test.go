@@ -53,7 +53,7 @@ func TestOpen_PersistsDataInDir(t *testing.T) {
 	must(t, err)
 	saveTea(t, store, "teas/1", "Assam")
 	if second, err := rookery.Open(o); err == nil {
-		t.Error("a second node opened the same directory", second.Close())
+		t.Error("a second node opened the same directory, want an error", second.Close())
 	}
 	must(t, node.Close())
 	must(t, node.Close()) // Close is idempotent

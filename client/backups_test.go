@@ -37,7 +37,7 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	}
 	must(t, store.Backups().Delete(ctx, id))
 	if _, err := store.Backups().Run(ctx, id, true); err == nil {
-		t.Error("Run succeeded for a deleted schedule")
+		t.Error("Run succeeded for a deleted schedule, want an error")
 	}
 
 	if _, err := store.Restore(ctx, client.Restore{From: client.Backup{Folder: target.Folder}, Database: "copy"}); err == nil || !strings.Contains(err.Error(), "key") {

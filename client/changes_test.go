@@ -40,7 +40,7 @@ func (r changeReader) want(want client.Change) {
 	r.t.Helper()
 	got, err, ok := r.next()
 	if err != nil || !ok {
-		r.t.Fatalf("got %v, %v, want %+v", err, ok, want)
+		r.t.Fatalf("next change: error = %v, iteration continues = %v, want the change %+v", err, ok, want)
 	}
 	if got.ChangeVector == "" && got.Type != client.Watching {
 		r.t.Errorf("%+v has no change vector", got)
@@ -88,7 +88,7 @@ func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 				continue
 			}
 			if got.Type != typ || got.Value != want || got.Name != "likes" || got.ID != "users/1" {
-				t.Errorf("change = %+v, want it to describe the preceding write", got)
+				t.Errorf("change = %+v, want the type, document ID, name and value or time range of the counter or time series just written", got)
 			}
 			break
 		}
@@ -100,7 +100,7 @@ func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 		got, err, _ = next()
 		must(t, err)
 		if got.Type == client.TimeSeriesPut && (!got.From.Equal(at) || !got.To.Equal(at) || got.ID != "c/2" || got.Name != "HR") {
-			t.Errorf("change = %+v, want it to describe the preceding write", got)
+			t.Errorf("change = %+v, want the type, document ID, name and value or time range of the counter or time series just written", got)
 		}
 	}
 }

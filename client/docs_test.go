@@ -30,7 +30,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 		code := "package p\nfunc _() {\n" + strings.ReplaceAll(block[1], "…", "") + "}"
 		file, err := parser.ParseFile(token.NewFileSet(), "client.md", code, 0)
 		if err != nil {
-			t.Errorf("%v in\n%s", err, block[1])
+			t.Errorf("code block does not parse: %v in\n%s", err, block[1])
 			continue
 		}
 		ast.Inspect(file, func(n ast.Node) bool {

@@ -311,7 +311,7 @@ func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // th
 		t.Errorf("Open on an impostor = %v, want an error that the server is unverified", err)
 	}
 	if strings.Contains(proxy.wire.String(), "Bearer") || strings.Contains(proxy.wire.String(), "/topology") {
-		t.Error("a relay or an impostor received a request")
+		t.Error("a relay or an impostor received a token or a topology request, want only login requests")
 	}
 }
 

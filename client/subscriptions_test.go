@@ -143,7 +143,7 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 		<-time.After(time.Second)
 		status, err := subs.Status(ctx, name)
 		if err != nil || status.Name != name || status.Owner != "A" || status.Delivered != 1 || len(status.Workers) != 2 || len(second)+len(standby) > 0 {
-			t.Fatalf("subscription reports %+v, %v, want it to reflect the preceding deliveries", status, err)
+			t.Fatalf("got %+v, %v, want the values that the doc comment of this test lists", status, err)
 		}
 		must(t, subs.Drop(ctx, name, "TakeOver"))
 		wantAs[*client.SubscriptionClosedError](t, <-second)
@@ -185,7 +185,7 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 		}
 		dead, total, err := subs.DeadLetters(t.Context(), name, client.DeadLetterQuery{})
 		if err != nil || total != 1 || dead[0].ID != "members/bo" || dead[0].Error != "no stock" || dead[0].Tries != 2 {
-			t.Errorf("subscription reports %+v, %v, want it to reflect the preceding deliveries", dead, err)
+			t.Errorf("got %+v, %v, want the values that the doc comment of this test lists", dead, err)
 		}
 		for _, want := range []int64{1, 0} {
 			if n, err := subs.Discard(t.Context(), name, "members/bo"); n != want || err != nil {

@@ -17,7 +17,7 @@ func FuzzBatchParser(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		c := &connection{batches: make(chan *batchstream.Batch, 1)}
 		if err := c.read(batchstream.NewLineReader(bytes.NewReader(stream), &atomic.Int64{})); err == nil {
-			t.Fatal("read returned a nil error")
+			t.Fatal("read = nil, want an error that says why the stream ended")
 		}
 		if len(c.batches) == 0 {
 			return

@@ -36,7 +36,7 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 	}
 	wg.Wait()
 	if err := a.append(make([]byte, writeBufferBytes+1)); err == nil {
-		t.Error("append accepted more data than the buffer holds")
+		t.Error("append accepted more data than the buffer holds, want an error")
 	}
 }
 

@@ -91,7 +91,7 @@ func TestCompareWithHistory_RecordsRunAsNextBaseline(t *testing.T) {
 		t.Error("a ratio of 1 instead of 3 was not reported as worse")
 	}
 	if err := run(100, "ccccccc"); err == nil {
-		t.Error("no regression reported: the previous run was recorded although it had no commit, or this run was compared with itself")
+		t.Error("no regression reported: the previous run was recorded although it named no Git commit, or this run was compared with itself")
 	}
 	if err := run(100, ""); err != nil {
 		t.Errorf("compareWithHistory() of a run equal to the last recorded run = %v, want nil", err)

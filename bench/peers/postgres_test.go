@@ -20,7 +20,7 @@ func smallOrder(dst []byte, order uint64) []byte {
 // then adds 1 to the freight of two of them.
 func TestPostgres_StoresAndFinds(t *testing.T) {
 	if testing.Short() {
-		t.Skip("creates a PostgreSQL cluster")
+		t.Skip("starts a PostgreSQL server")
 	}
 	dir, err := os.MkdirTemp("", "postgres-") // the parent of t.TempDir is not accessible to the user postgres
 	if err != nil {
@@ -90,6 +90,6 @@ func TestOnlyFlag_SelectsSupportedWorkloads(t *testing.T) {
 	check("put/1", workload.HTTPPut1, workload.HTTPBulk1)
 	check("", workload.HTTPBulk1)
 	if workloads := baselineWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
-		t.Error("baselineWorkloads() includes conditional reads, which the baseline servers do not support")
+		t.Error("durableServerWorkloads() includes conditional reads, which the bare HTTP server does not support")
 	}
 }

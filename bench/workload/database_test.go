@@ -183,7 +183,7 @@ func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 		t.Errorf("ran %d steps, want all 200 that were due", got)
 	}
 	if got := times.percentile(75); got < stall/5 {
-		t.Errorf("latency of the fastest 75 %% of the steps is at most %v; want a 75th percentile of at least 20ms, because the stall delays more than a quarter of the steps", got)
+		t.Errorf("latency of the fastest 75 %% of the steps reaches %v, want at least 20ms, because the stall delays more than a quarter of the steps", got)
 	}
 	if got := times.percentile(100); got < stall {
 		t.Errorf("maximum latency = %v, want at least %v", got, stall)

@@ -62,7 +62,7 @@ func TestDocuments_AreValidJSONOfRequestedSize(t *testing.T) {
 		for i := range uint64(templateCount) {
 			text := d.appendTo(nil, i*3)
 			if len(text) != size || !json.Valid(text) {
-				t.Fatalf("document of %d bytes: got %d bytes: %s", size, len(text), text)
+				t.Fatalf("want valid JSON of %d bytes, got %d bytes: %s", size, len(text), text)
 			}
 			if !isDocument(text, i*3) || isDocument(text, i*3+1) {
 				t.Fatalf("document %d does not contain its number: %s", i*3, text)

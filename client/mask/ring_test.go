@@ -215,7 +215,7 @@ func FuzzUnmask(f *testing.F) {
 			return
 		}
 		if version != 2 || mustMask(t, r, id) != text {
-			t.Errorf("%q was accepted as %q of key %d", text, id, version)
+			t.Errorf("Unmask(%q) = %q with key version %d, want an error unless Mask returns that string for the ID, with version 2", text, id, version)
 		}
 	})
 }

@@ -120,7 +120,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.t.Helper()
 	response, err := cli.Call(ctx, method, s.URL+path, body)
 	if (err == nil) != wantSuccess {
-		s.t.Errorf("%s %s: error = %v, which contradicts wantSuccess", method, path, err)
+		s.t.Errorf("%s %s: error = %v, want nil for a valid request and an error for an invalid one", method, path, err)
 	}
 	s.assertNoCanary("the response to "+method+" "+path, response)
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))

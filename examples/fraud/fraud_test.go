@@ -50,7 +50,7 @@ func mustGetProfile(ctx context.Context, tb testing.TB, store *client.Store, cus
 	tb.Helper()
 	p, ok, err := fraud.ProfileOf(ctx, store, customer)
 	if err != nil || !ok {
-		tb.Fatalf("profile of %s: found %t, %v", customer, ok, err)
+		tb.Fatalf("ProfileOf(%s): found %t, error %v; want a profile", customer, ok, err)
 	}
 	return p
 }

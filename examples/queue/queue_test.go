@@ -170,7 +170,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 
 		t.Logf("%d workers were killed", killed)
 		if killed < producers*int64(paymentsPerProducer)/20 {
-			t.Error("too few workers were killed")
+			t.Error("too few workers were killed, want at least one for every 20 payments")
 		}
 		for a, id := range accounts {
 			account, sum := loadAccount(t, q, id), 0

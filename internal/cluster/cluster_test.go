@@ -256,7 +256,7 @@ func TestCluster_ConcurrentProposalsGetDistinctIndexes(t *testing.T) {
 		}
 	}
 	if len(seen) != proposers*perProposer {
-		t.Errorf("%d commands, want %d", len(seen), proposers*perProposer)
+		t.Errorf("the commands got %d distinct log indexes, want %d", len(seen), proposers*perProposer)
 	}
 }
 
@@ -361,7 +361,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	referenceDisk := memfs.New()
 	namesAfter := runWorkload(referenceDisk)
 	if len(namesAfter) != commandCount+1 {
-		t.Fatalf("the run without a power cut stopped after %d commands", len(namesAfter)-1)
+		t.Fatalf("the run without a power cut stopped after %d commands, want all of them acknowledged", len(namesAfter)-1)
 	}
 	step := 1
 	if testing.Short() {

@@ -24,7 +24,7 @@ func wantStopped(t *testing.T, n *node) {
 			t.Errorf("Failed() = %v, want an error that suggests 'rookery cluster remove'", err)
 		}
 	case <-time.After(time.Minute):
-		t.Errorf("a copy of node %s was not detected", n.Tag())
+		t.Errorf("node %s still runs its Raft loop after a minute, want it stopped because its data cannot be trusted", n.Tag())
 	}
 }
 

@@ -68,7 +68,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
 			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
-				t.Errorf("got %v, want a NoMajorityError with the remedy", err)
+				t.Errorf("got %v, want a NoMajorityError that names the unreachable voter and suggests 'rookery cluster recover'", err)
 			}
 		}
 		tc.network.Heal(others[1].address)

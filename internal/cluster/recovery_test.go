@@ -61,7 +61,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		}
 		if plan.Node.Tag != tag || len(plan.LostNodes) != 2 || plan.UnconfirmedEntries < 2 ||
 			cmp.Diff(plan.LostDatabases, []string{"elsewhere"}) != "" || cmp.Diff(plan.IncompleteDatabases, []string{"db"}) != "" {
-			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, elsewhere lost and db incomplete", plan)
+			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, the database 'elsewhere' lost and the database 'db' incomplete", plan)
 		}
 		executed, err := cluster.Recover(testOptions(survivor.disk), true)
 		if err != nil || cmp.Diff(executed, plan) != "" {

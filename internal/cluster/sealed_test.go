@@ -70,11 +70,11 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	})
 	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 	_, err = submit(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 	result, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
 	if err != nil || result.Exchange.Successful || result.Exchange.Index != first.Index || string(result.Exchange.Value) != string(value) {
@@ -115,7 +115,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong encryption key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
-			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
+			t.Errorf("Counts = %+v, %v; want 2 compare-exchange values, even with the wrong encryption key", n, err)
 		}
 		for _, err := range v.List("") {
 			return err
@@ -123,7 +123,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		return nil
 	})
 	if fault.Of(err) != fault.Corrupt || !strings.Contains(err.Error(), "another key") {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	c = mustOpen(t, testOptions(disk)) // no encryption key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 			}
 		}
 		if got := formatValues(t, c, "db"); got != "" {
-			t.Errorf("unexpected contents of the database: %s", got)
+			t.Errorf("values of the database = %s, want the values that this test's comment describes", got)
 		}
 		current, _ := c.State().Database("db")
 		propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
@@ -225,12 +225,12 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	})
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
 	if got := formatValues(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
-		t.Errorf("unexpected contents of the database: %s", got)
+		t.Errorf("values of the database = %s, want the values that this test's comment describes", got)
 	}
 	checkValues(t, c)
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.DeleteCompareExchange{Name: "db", Key: key + "k"}})
 	if _, ok := errors.AsType[*values.CompareExchangeKeyTooLongError](err); !ok {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 }
 
@@ -278,7 +278,7 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 		t.Error(err)
 	}
 	if err := writeAndList(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
-		t.Errorf("reading a value that was sealed for another key = %v, want kind Corrupt", err)
+		t.Errorf("reading a value that was sealed for another compare-exchange key = %v, want kind Corrupt", err)
 	}
 	c = openWithEncryptedDatabase(t, memfs.New())
 	d = mustDatabase(t, c, "db")
@@ -296,6 +296,6 @@ func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")}); !errors.Is(err, io.EOF) {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want the error that this test's comment describes", err)
 	}
 }

@@ -269,7 +269,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 	const wantContents = "key0 3 {\"Object\":0}\nkey3 6 {\"Object\":3}\nkey6 9 {\"Object\":6}\nusers| 3\n"
 	referenceDisk := memfs.New()
 	if n := runWorkload(referenceDisk); n != commands {
-		t.Fatalf("the run without a power cut stopped after %d commands", n)
+		t.Fatalf("the run without a power cut stopped after %d commands, want all of them acknowledged", n)
 	}
 	step := 1
 	if testing.Short() {

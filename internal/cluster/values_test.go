@@ -104,7 +104,7 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	wantOutcome := func(got *values.ExchangeOutcome, successful bool, index uint64, value string) {
 		t.Helper()
 		if got.Successful != successful || got.Index != index || string(got.Value) != value {
-			t.Errorf("got %v %d %s, want %v %d %s", got.Successful, got.Index, got.Value, successful, index, value)
+			t.Errorf("outcome (successful, Raft index, value) = %v %d %s, want %v %d %s", got.Successful, got.Index, got.Value, successful, index, value)
 		}
 	}
 	wantOutcome(put(t, c, "emails/a", 0, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
@@ -119,13 +119,13 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	}
 	wantOutcome(remove(first.Index), false, second.Index, `{"Object":2}`)
 	if got := formatValues(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
-		t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
+		t.Errorf("values = %s, want only the effects of the successful commands, each applied once", got)
 	}
 	wantOutcome(remove(second.Index), true, c.State().Index, `{"Object":2}`)
 	wantOutcome(remove(second.Index), false, c.State().Index, "")
 	wantOutcome(remove(0), false, c.State().Index, "")
 	if got := formatValues(t, c, "db"); got != "" {
-		t.Errorf("unexpected values remain: %s", got)
+		t.Errorf("values = %s, want none of the deleted ones", got)
 	}
 }
 
@@ -280,7 +280,7 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		deleteResult.Exchange.Value = nil // the deleted value is not stored with the result
 		wantSameResult("delete", remove, deleteResult)
 		if got := formatValues(t, c, "db"); got != "users| 1\n" {
-			t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
+			t.Errorf("values = %s, want only the effects of the successful commands, each applied once", got)
 		}
 	}
 }
@@ -319,7 +319,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 		}
 	}
 	if strings.Count(got, "\n") != 3 {
-		t.Errorf("unexpected values remain: %s", got)
+		t.Errorf("values = %s, want none of the deleted ones", got)
 	}
 	err := c.ViewValues("db", func(v *values.View) error {
 		due, ok, err := v.FirstExpiry()

@@ -78,7 +78,7 @@ func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bo
 		_, exists, err = db.Store().Attachment(tx, "a", "x")
 		chunks, _ := tx.Sections("blob-chunks")
 		if remaining := db.Store().Blobs().Stats(tx).Unreferenced; remaining != 0 || !exists && chunks.State().Rows != 0 {
-			t.Errorf("%d unreferenced streams and %d chunks remain after the cleanup", remaining, chunks.State().Rows)
+			t.Errorf("%d unreferenced streams and %d chunks remain after the cleanup; want no such streams, and chunks only if the attachment exists", remaining, chunks.State().Rows)
 		}
 		return err
 	}))

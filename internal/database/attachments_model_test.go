@@ -281,7 +281,7 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 		all, err := io.ReadAll(content)
 		content.Close()
 		if err != nil || !bytes.Equal(all, []byte(w.content)) {
-			t.Fatalf("got %d bytes, %v, want %d", len(all), err, len(w.content))
+			t.Fatalf("content of the attachment: got %d bytes, error %v; want the %d bytes of the model", len(all), err, len(w.content))
 		}
 	}
 }

@@ -89,7 +89,7 @@ func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	runWithUsersIndex(t, o, newPut("users/3", userJSON), newPut("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
 	copyDirectory(t, saved, disk, indexes)
 	if entries, envID := runWithUsersIndex(t, o); entries != 3 || envID != firstEnvID {
-		t.Errorf("after a delete in another collection: %d index entries, want 3; rebuilt: %v", entries, envID != firstEnvID)
+		t.Errorf("after a delete in another collection: %d index entries, want 3; rebuilt: %v, want false", entries, envID != firstEnvID)
 	}
 	runWithUsersIndex(t, o, &database.Delete{ID: "users/2"})
 	copyDirectory(t, saved, disk, indexes)
@@ -105,7 +105,7 @@ func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
 	must(t, database.AdoptIndexes(o))
 	second := newPut("users/2", userJSON)
 	if entries, envID := runWithUsersIndex(t, o, second); entries != 2 || envID != firstEnvID {
-		t.Errorf("%d index entries, want 2; rebuilt: %v", entries, envID != firstEnvID)
+		t.Errorf("%d index entries, want 2; rebuilt: %v, want false", entries, envID != firstEnvID)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 	}
 	last := stats.Recent[1]
 	if last.Commands != 3 || last.Refused != 1 || last.Bytes <= 10 || last.Start.IsZero() || last.Duration <= 0 {
-		t.Errorf("last batch = %+v, want 3 commands, 1 refused, and a nonzero size, start and duration", last)
+		t.Errorf("last batch = %+v, want 3 commands, 1 refused, more than 10 bytes, and a nonzero start and duration", last)
 	}
 	if stats.Count != 2 || stats.Commands != 4 || stats.Refused != 1 || stats.Largest != 3 || stats.Bytes != int64(last.Bytes) || stats.Longest < last.Duration ||
 		stats.Time < stats.Longest {

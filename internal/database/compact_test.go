@@ -59,7 +59,7 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: Open = %v", name, err)
 	}
 	if _, err := disk.Stat("db1/compact.dropped"); err == nil || compactionState(disk) != "neither" {
 		t.Fatalf("%s: opening left files of the compaction, state %s", name, compactionState(disk))
@@ -111,16 +111,16 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 	t.Helper()
 	if len(steps) < 5 {
-		t.Fatalf("only %d steps were reported, want at least 5", len(steps))
+		t.Fatalf("progress was reported only %d times, want at least 5", len(steps))
 	}
 	order := []database.CompactionStage{database.CompactionCopying, database.CompactionChecking, database.CompactionSwapping}
 	for i := 1; i < len(steps); i++ {
 		if slices.Index(order, steps[i].Stage) < slices.Index(order, steps[i-1].Stage) || steps[i].Entries < steps[i-1].Entries {
-			t.Errorf("step %d is %+v after %+v, want monotonic progress", i, steps[i], steps[i-1])
+			t.Errorf("progress report %d is %+v after %+v, want monotonic progress", i, steps[i], steps[i-1])
 		}
 	}
 	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
-		t.Errorf("last step = %+v, want the swapping stage with all entries copied", last)
+		t.Errorf("last progress report = %+v, want the swapping stage with all entries copied", last)
 	}
 }
 
@@ -143,12 +143,12 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 			break
 		}
 		if !errors.Is(err, context.Canceled) {
-			t.Fatalf("canceled at step %d: Compact = %v, want context.Canceled", stopAt, err)
+			t.Fatalf("canceled at progress report %d: Compact = %v, want context.Canceled", stopAt, err)
 		}
 		if names, _ := disk.List("db1"); slices.Contains(names, "compact") || slices.Contains(names, "swap") {
-			t.Fatalf("canceled at step %d: files = %q, want no compaction files", stopAt, names)
+			t.Fatalf("canceled at progress report %d: files = %q, want no compaction files", stopAt, names)
 		}
-		wantIntact(t, fmt.Sprint("stopped at step ", stopAt), disk, want)
+		wantIntact(t, fmt.Sprint("canceled at progress report ", stopAt), disk, want)
 	}
 }
 
@@ -222,7 +222,7 @@ func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Ra
 	referenceDisk := image.AfterCrash(memfs.AllWritten, 0)
 	db, err := database.Open(smallOptions(referenceDisk))
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: Open = %v", name, err)
 	}
 	ops := referenceDisk.OpCount()
 	must(t, db.Close())
@@ -277,7 +277,7 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	}
 	t.Log(outcomes)
 	if outcomes["cleaned up"] == 0 {
-		t.Errorf("no injected failure had an effect: %v", outcomes)
+		t.Errorf("outcomes = %v, want at least one failed compaction that cleaned up its files", outcomes)
 	}
 }
 
@@ -349,7 +349,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 		env, err := storage.Open(storage.Options{FS: image, Dir: "db1", Now: smallOptions(image).Now, ReadOnly: true})
 		_, pending := errors.AsType[*storage.SwapPendingError](err)
 		if wantPending := state == "marked" || state == "moving"; pending != wantPending || !pending && err != nil {
-			t.Errorf("%s: %v", state, err)
+			t.Errorf("%s: Open = %v", state, err)
 		}
 		if err == nil {
 			must(t, env.Close())

@@ -83,7 +83,7 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 		for id, text := range texts {
 			d, ok, err := db.Store().Get(tx, id)
 			if !ok || err != nil || string(d.Data.Text()) != text {
-				t.Fatalf("%s: %s is %.80s, %v, %v, want %.80s", name, id, d.Data, ok, err, text)
+				t.Fatalf("%s: document %s is %.80s (found: %v, error: %v), want %.80s", name, id, d.Data, ok, err, text)
 			}
 		}
 		for err := range db.Store().Check(tx) {

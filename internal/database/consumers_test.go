@@ -322,7 +322,7 @@ func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 		t.Error(removed, err)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.Tombstones != 0 {
-		t.Errorf("%d tombstones are left, %v", s.Documents.Tombstones, err)
+		t.Errorf("%d tombstones are left (error: %v), want 0", s.Documents.Tombstones, err)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	wantFailed(t, "a later put", db.Do(t.Context(), newPut("c", `{}`)))
 	wantFailed(t, "DB.Failed", db.Failed())
 	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b") != "" {
-		t.Errorf("got %q, want the acknowledged state", got)
+		t.Errorf("document a = %q, want the acknowledged version (v = 1), and no document b", got)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.LastEtag != 1 || s.WritesQueued != 0 {
 		t.Errorf("Stats() = %+v, %v, want last etag 1 and no queued writes", s.Documents, err)

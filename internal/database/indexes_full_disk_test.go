@@ -50,7 +50,7 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 			failIndexFiles()
 			idx, _ := ensureAutoIndex(t, db, requirements)
 			if _, err := idx.OpenSnapshot(); !vfs.IsTransient(err) || strings.Contains(err.Error(), "reset") {
-				t.Errorf("an index that could not be created: %v, want a transient error", err)
+				t.Errorf("an index that could not be created: %v, want a transient error that does not advise a reset", err)
 			}
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			disk.Fail(nil)

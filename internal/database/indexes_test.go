@@ -141,7 +141,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	}
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	if _, ok := errors.AsType[*index.RemovedError](idx.Wait(t.Context())); !ok {
-		t.Error("Wait did not fail after the index was removed")
+		t.Error("Wait on a removed index did not return a *index.RemovedError")
 	}
 }
 
@@ -246,7 +246,7 @@ func TestIndexes_OverCounters(t *testing.T) {
 	wantResultCount := func(value string, want int) {
 		t.Helper()
 		if got := waitAndQueryIndex(t, db, idx, "Value", value); len(got) != want {
-			t.Errorf("unexpected number of results for Value = %s: %v", value, got)
+			t.Errorf("query Value = %s returned %v, want as many results as were passed to wantResultCount", value, got)
 		}
 	}
 	wantResultCount("2", 1)

@@ -57,13 +57,13 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	lease, err := db.BeginLease(time.Hour)
 	must(t, err)
 	if got := lease.Expires.Sub(now); got != database.LeaseDurationMax {
-		t.Errorf("leased for %v, want no more than %v", got, database.LeaseDurationMax)
+		t.Errorf("leased for %v, want the maximum of %v", got, database.LeaseDurationMax)
 	}
 	must(t, db.Do(t.Context(), newPut("a", `{"v":2}`)))
 	now = now.Add(database.LeaseDurationMax - 1)
 	must(t, db.Do(t.Context(), newPut("a", `{"v":3}`)))
 	if got := readLeased(t, db, lease.Token, "a"); got != `{"v":1}` {
-		t.Errorf("unexpected result of a leased read: %s", got)
+		t.Errorf("leased read = %s, want the leased version while the lease lasts, and a *LeaseEndedError afterwards", got)
 	}
 	now = now.Add(1)
 	if got := readLeased(t, db, lease.Token, "a"); got != "ended" {
@@ -130,7 +130,7 @@ func TestClose_EndsLeases(t *testing.T) {
 	must(t, err)
 	must(t, db.Close())
 	if got := readLeased(t, db, lease.Token, "a"); got != "ended" {
-		t.Errorf("unexpected result of a leased read: %s", got)
+		t.Errorf("leased read = %s, want the leased version while the lease lasts, and a *LeaseEndedError afterwards", got)
 	}
 	if _, err := db.BeginLease(time.Second); err == nil {
 		t.Error("a closed database granted a lease")

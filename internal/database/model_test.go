@@ -259,7 +259,7 @@ func (m *model) nextHiLo(after *model) step {
 	after.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, after.hiLo))
 	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Out.Low != m.hiLo+1 || cmd.Out.High != after.hiLo {
-			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLo)
+			return fmt.Errorf("the HiLo range is %+v, want the 32 numbers after %d", cmd.Out, m.hiLo)
 		}
 		return nil
 	}}

@@ -273,7 +273,7 @@ func TestDo_RejectionWithoutChangesCausesNoRollback(t *testing.T) {
 		t.Fatalf("errors = %v, want nil and a conflict", errs)
 	}
 	if first.runs != 1 {
-		t.Errorf("the good command ran %d times, want once: a refusal before any change leaves the batch alone", first.runs)
+		t.Errorf("the good command ran %d times, want once: a command that is rejected before it changes anything must not roll back the batch", first.runs)
 	}
 }
 

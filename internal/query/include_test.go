@@ -78,7 +78,7 @@ func TestIncludes_ExtensionsAndCompareExchangeKeys(t *testing.T) {
 	wantIncluded := func(include, params string, want query.Included) {
 		t.Helper()
 		if _, in := d.runIncludes(t, "from People as p where id() = 'people/1' include "+include, params); !gocmp.Equal(in, want) {
-			t.Errorf("%s\n%s", include, gocmp.Diff(want, in))
+			t.Errorf("include %s (-want +got):\n%s", include, gocmp.Diff(want, in))
 		}
 	}
 	counters := func(id string, names ...string) query.Included {

@@ -56,7 +56,7 @@ func (b *batchOutput) add(t testing.TB, id string, item []byte, m query.Match) {
 	}
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
-		t.Fatalf("%v in %s", err, text)
+		t.Fatalf("want valid JSON, got the error %v in %s", err, text)
 	}
 	meta, _ := doc.Root().Field("@metadata")
 	gotID, _ := meta.Field("@id")
@@ -199,7 +199,7 @@ func TestMatcher_Projections(t *testing.T) {
 			got = append(got, withoutMetadata(t, item))
 		}
 		if diff := gocmp.Diff(got, want); diff != "" {
-			t.Errorf("%s\n%s", text, diff)
+			t.Errorf("%s (-got +want):\n%s", text, diff)
 		}
 	}
 	wantItems("from Users as u where u.Done select { Name: u.Name, Id: id(u) }", `{"Name":"Ann","Id":"users/1"}`)
@@ -256,7 +256,7 @@ func includedIDs(t testing.TB, text []byte) (ids []string) {
 	}
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
-		t.Fatalf("%v in %s", err, text)
+		t.Fatalf("want valid JSON, got the error %v in %s", err, text)
 	}
 	for id := range doc.Root().Fields() {
 		ids = append(ids, id)
@@ -269,7 +269,7 @@ func TestMatcher_IncludesDocuments(t *testing.T) {
 	wantIncluded := func(text string, want ...string) {
 		t.Helper()
 		if diff := gocmp.Diff(includedIDs(t, d.match(t, d.newMatcher(t, text)).includes.Documents), want); diff != "" {
-			t.Errorf("%s\n%s", text, diff)
+			t.Errorf("%s (-got +want):\n%s", text, diff)
 		}
 	}
 	wantIncluded("from Orders as doc\ninclude doc.Company,doc.Lines[].Product", "companies/1", "products/1", "products/2", "companies/2")
@@ -298,7 +298,7 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 		t.Helper()
 		in := d.match(t, d.newMatcher(t, "from People as doc include "+include)).includes
 		if diff := gocmp.Diff([]string{string(in.Counters), string(in.CounterNames), string(in.TimeSeries)}, []string{counters, names, series}); diff != "" {
-			t.Errorf("%s\n%s", include, diff)
+			t.Errorf("%s (-got +want):\n%s", include, diff)
 		}
 	}
 	wantIncluded("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`,
@@ -389,7 +389,7 @@ func TestMatcher_Revisions(t *testing.T) {
 	wantItems := func(queryTail string, want ...string) {
 		t.Helper()
 		if diff := gocmp.Diff(run(queryTail).items, want); diff != "" {
-			t.Errorf("%s\n%s", queryTail, diff)
+			t.Errorf("%s (-got +want):\n%s", queryTail, diff)
 		}
 	}
 	wantItems("where true", allItems...)
@@ -428,7 +428,7 @@ func TestMatcher_OrderingKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := m.OrderingKey(doc); got != want {
-			t.Errorf("key %q is %q, want %q", path, got, want)
+			t.Errorf("with OrderBy %q, OrderingKey() = %q, want %q", path, got, want)
 		}
 	}
 	for _, path := range []string{"u", "b.Name", "a, b", "a.", "1", "a && b"} {

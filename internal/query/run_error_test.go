@@ -123,10 +123,10 @@ func TestRows_LimitsInMemorySort(t *testing.T) {
 		})
 		var e *query.TooManyIDsError
 		if got := strings.Join(ids, ""); got != wantIDs || errors.As(err, &e) != (wantErr != nil) {
-			t.Errorf("at most %d: got %q and %v, want %q and %v", limit, got, err, wantIDs, wantErr)
+			t.Errorf("sorting at most %d IDs: got %q and %v, want %q and %v", limit, got, err, wantIDs, wantErr)
 		}
 		if wantErr != nil && (err.Error() != wantErr.Error() || fault.Of(err) != fault.TooLarge) {
-			t.Errorf("at most %d: got %v of kind %v, want %v", limit, err, fault.Of(err), wantErr)
+			t.Errorf("sorting at most %d IDs: got %v of kind %v, want %v", limit, err, fault.Of(err), wantErr)
 		}
 	}
 	checkLimit(3, "cba", nil)

@@ -54,7 +54,7 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 		t.Errorf("create over an existing document: got %v, want a conflict", err)
 	}
 	if err := saveX(t, s, seenVector, ""); err != nil {
-		t.Errorf("delete: %v", err)
+		t.Errorf("delete with the loaded change vector: got %v, want success", err)
 	}
 	if err := saveX(t, s, seenVector, `{"v":3}`); fault.Of(err) != fault.Conflict {
 		t.Errorf("save over a deleted version: got %v, want a conflict", err)

@@ -151,7 +151,7 @@ func TestSettings_MismatchAtJoinIsRefusedOrReported(t *testing.T) {
 					t.Errorf("%s: node %s shows %q, want %q; error %v", settings, n.host, got, want, err)
 				}
 				if key, _, _ := strings.Cut(wantWarning, " "); wantWarning != "" && (!n.hasEvent(wantWarning) || !n.hasLogged("setting="+key+" node=B value=")) {
-					t.Errorf("%s: node %s has no event, or no line in its log", settings, n.host)
+					t.Errorf("%s: node %s lacks the event or the log line about the mismatch, want both", settings, n.host)
 				}
 			}
 		})

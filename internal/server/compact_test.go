@@ -142,7 +142,7 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 			}
 			synctest.Wait()
 			if got := formatStatuses(s); got != wantStatus {
-				t.Errorf("%s: %q, want %q", name, got, wantStatus)
+				t.Errorf("%s: statuses of the databases = %q, want %q", name, got, wantStatus)
 			}
 		})
 	}

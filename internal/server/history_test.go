@@ -59,7 +59,7 @@ func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) 
 			got = append(got, [2]int64{sample.Value.Delivered, sample.Value.Lag.Items})
 		}
 		if diff := cmp.Diff(got, [][2]int64{{0, 0}, {0, 0}, {0, 3}, {0, 3}, {2, 1}}); diff != "" || owner != "A" || err != nil {
-			t.Errorf("delivered and lag on %q: %v (-got +want):\n%s", owner, err, diff)
+			t.Errorf("DeliveryHistory() = owner %q, error %v; want A and nil; pairs of delivered and lag (-got +want):\n%s", owner, err, diff)
 		}
 	})
 }

@@ -449,7 +449,7 @@ func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: plaintextMarker, Value: json.RawMessage(`{}`)}); err == nil {
-		t.Error("a value of a database without its key was accepted")
+		t.Error("a compare-exchange value was accepted although the database's encryption key cannot be loaded, want an error")
 	}
 	mustClose(t, s)
 	if err := vfs.WriteFileDurable(disk, "elsewhere", master); err != nil {

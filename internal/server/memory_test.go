@@ -152,10 +152,10 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 	want := memory.NewProfile(0)
 	want.LowBytes = 7 << 20
 	if got := large.Monitor().MemoryProfile(); got != want {
-		t.Errorf("profile without a machine %+v, want %+v", got, want)
+		t.Errorf("profile without Options.Machine %+v, want %+v", got, want)
 	}
 	if got := large.Monitor().MemoryLimit(); got != (memory.Limit{}) {
-		t.Errorf("MemoryLimit() without a machine = %+v, want the zero value", got)
+		t.Errorf("MemoryLimit() without Options.Machine = %+v, want the zero value", got)
 	}
 }
 

@@ -241,7 +241,7 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 		wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 	}
 	if pathExists(t, fs, "data/Databases/hard") || !pathExists(t, fs, "data/Databases/soft") || !pathExists(t, fs, "data/Databases/kept") {
-		t.Error("want the directory of hard to be removed, and those of soft and kept to exist")
+		t.Error("want the directory of the database 'hard' to be removed, and the directories of 'soft' and 'kept' to exist")
 	}
 	if got := formatStatuses(s); got != "kept+" {
 		t.Errorf("status = %q, want kept+", got)

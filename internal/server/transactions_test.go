@@ -272,7 +272,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	}
 	baseline := memfs.New()
 	if n := runWorkload(baseline); n != 2*steps {
-		t.Fatalf("the run without a power cut stopped after %d writes", n)
+		t.Fatalf("the run without a power cut stopped after %d writes, want two for each step", n)
 	}
 	crashImages, unacknowledged := 0, 0
 	for op := 0; op < baseline.OpCount(); op += stride {
@@ -468,7 +468,7 @@ func TestTransactions_StayAtomicWhenRacingOrdinaryWrites(t *testing.T) {
 		got := documentBodies(t, db)
 		if _, refused := errors.AsType[*clustertx.StaleDocumentError](err); refused {
 			if got["a"] != ordinary || got["b"] != before {
-				t.Fatalf("round %d: refused, but documents are %v", i, got)
+				t.Fatalf("round %d: the transaction was refused, but documents are %v; want the ordinary write in a, and b unchanged", i, got)
 			}
 		} else if err != nil || got["b"] != transactional || got["a"] != transactional && got["a"] != ordinary {
 			t.Fatalf("round %d: error %v, documents %v; want the transaction applied completely", i, err, got)

@@ -18,7 +18,7 @@ func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 		record := &state.Database{Topology: group, Settings: map[string]string{"Consistency.WriteConcern": concern}}
 		q := writeQuorum(config.Defaults(), record, "A")
 		if got := fmt.Sprint(q.Needed, " of ", q.Tags); got != want || q.Required != (concern == "Majority") {
-			t.Errorf("%s with %+v: got %s, want %s", concern, group, got, want)
+			t.Errorf("%s with %+v: got %s, want %s, with Required set only for Majority", concern, group, got, want)
 		}
 	}
 	a, b, ab, c := []string{"A"}, []string{"B"}, []string{"A", "B"}, []string{"C"}

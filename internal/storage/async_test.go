@@ -265,7 +265,7 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 				acked.CompareAndSwap(before, max(before, n))
 				must(t, env.View(func(tx *storage.ReadTx) error {
 					if got := readCounter(t, tx); got < max(n, before) {
-						t.Errorf("a reader sees %d, after %d and %d were confirmed", got, n, before)
+						t.Errorf("a reader sees the counter at %d, want at least the confirmed values %d and %d", got, n, before)
 					}
 					return nil
 				}))
@@ -280,7 +280,7 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 		return nil
 	}))
 	if s := env.Stats(); s.CommitsAhead < writers || s.Flushes < 3 {
-		t.Errorf("%d pipelined commits, %d flushes: too few to prove anything", s.CommitsAhead, s.Flushes)
+		t.Errorf("%d pipelined commits, %d flushes; want at least as many pipelined commits as writers, and 3 flushes", s.CommitsAhead, s.Flushes)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 			synctest.Wait()
 			s := env.Stats()
 			if s.Flushes-before.Flushes != flushes || s.Syncs-before.Syncs != syncs || (s.UnsyncedBytes > 0) != unsynced {
-				t.Errorf("%d flushes, %d syncs, %d bytes unsynced; want %d, %d, %v",
+				t.Errorf("%d flushes, %d syncs, %d bytes unsynced; want %d flushes, %d syncs, any bytes unsynced: %v",
 					s.Flushes-before.Flushes, s.Syncs-before.Syncs, s.UnsyncedBytes, flushes, syncs, unsynced)
 			}
 		}

@@ -138,7 +138,7 @@ func (b *backupFixture) readExport(x *storage.Export) {
 func (b *backupFixture) addRecord(r storage.LogRecord) {
 	b.t.Helper()
 	if r.Tx != b.shipped.Tx+1 || r.Prev != b.shipped.Hash || !r.Time.Equal(b.opts.Now()) {
-		b.t.Fatalf("record %+v does not continue from %+v", r.LogPoint, b.shipped)
+		b.t.Fatalf("got record %+v, want the successor of %+v, with the time of the test's clock", r.LogPoint, b.shipped)
 	}
 	b.log, b.shipped = append(b.log, bytes.Clone(r.Bytes)), r.LogPoint
 }

@@ -49,7 +49,7 @@ func wantTrees(tx *storage.ReadTx, structures, first, round int) error {
 			tree, ok := tx.Tree(fmt.Sprint("tree ", i))
 			value, found, err := tree.Get(fmt.Append(nil, "key ", round))
 			if !ok || err != nil || string(value) != fmt.Sprint(i) || tree.Entries() != uint64(round+1) {
-				return fmt.Errorf("tree %d in round %d: tree exists %v, key found %v, value %q, %d entries, error %w", i, round, ok, found, value, tree.Entries(), err)
+				return fmt.Errorf("tree %d in round %d: tree exists %v, key found %v, value %q, %d entries, error %w; want the tree's number as the value, and one entry per round so far", i, round, ok, found, value, tree.Entries(), err)
 			}
 			if _, ok := tx.FixedTree(fmt.Sprint("tree ", i)); ok {
 				return fmt.Errorf("tree %d is found as a fixed-size tree", i)

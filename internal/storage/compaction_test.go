@@ -331,15 +331,15 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 			mode, seed := memfs.CrashModes()[random.IntN(4)], random.Uint64()
 			crashed := disk.CrashAt(op, mode, seed)
 			if got := diskDigest(t, crashed); got != want {
-				t.Fatalf("operation %d, %v %#x: the environment has changed", op, mode, seed)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x: the environment has changed", op, mode, seed)
 			}
 			names, err := crashed.List("env")
 			must(t, err)
 			if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }) {
-				t.Fatalf("operation %d, %v %#x: opening left %q", op, mode, seed, names)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x: opening left %q", op, mode, seed, names)
 			}
 			if t.Failed() {
-				t.Fatalf("operation %d, %v %#x", op, mode, seed)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x", op, mode, seed)
 			}
 		}
 	}

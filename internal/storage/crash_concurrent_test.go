@@ -61,7 +61,7 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	}
 	s := env.Stats()
 	if s.Flushes < 5 || s.Syncs < 5 || s.Journals.Recycled == 0 {
-		t.Errorf("too little background activity during the commits: %+v", s)
+		t.Errorf("stats = %+v, want at least 5 flushes, 5 syncs and a recycled journal during the commits", s)
 	}
 	must(t, env.Close())
 }

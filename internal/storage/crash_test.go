@@ -196,7 +196,7 @@ func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, covera
 		op := i * ops / images
 		mode := modes[i%len(modes)]
 		crashSeed := random.Uint64()
-		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
+		name := fmt.Sprintf("seed %d, operation %d, crash mode %v, crash seed %#x", seed, op, mode, crashSeed)
 		crashed := h.disk.CrashAt(op, mode, crashSeed)
 		if i%8 == 3 {
 			crashed = h.crashDuringRecovery(t, name, crashed, random, coverage)
@@ -242,7 +242,7 @@ func (h *history) checkRecovery(t *testing.T, name string, crashed *memfs.FS, op
 		}
 		digest := envDigest(t, env)
 		if !slices.Contains(allowed, digest) {
-			t.Fatalf("%s: open %d found the state after %d commits (-1: an unknown state), not after %d or the %d that follow", name, i,
+			t.Fatalf("%s: open %d found the state after %d commits (-1: an unknown state), want the state after %d commits or up to %d more", name, i,
 				slices.Index(h.digests, digest), slices.Index(h.digests, allowed[0]), len(allowed)-1)
 		}
 		if i == 0 {

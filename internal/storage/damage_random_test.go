@@ -136,7 +136,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		byKind[damage.kind+": "+outcome]++
 		byFile[damage.fileKind()+": "+outcome]++
 	}
-	t.Logf("%d faults: %v\nof %v", faults, byKind, byFile)
+	t.Logf("outcomes of %d faults by kind of damage: %v\nby kind of file: %v", faults, byKind, byFile)
 	for _, kind := range damageKinds {
 		if byKind[kind+": found"] == 0 {
 			t.Errorf("no damage of kind %s was ever detected", kind)

@@ -124,7 +124,7 @@ func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 		_, err := storage.Open(opts)
 		newer, ok := errors.AsType[*storage.NewerFormatError](err)
 		if !ok || newer.Found != journal.Version+1 || newer.Readable != journal.Version {
-			t.Fatalf("ignoring invalid journals %v: got %v, want *NewerFormatError with both versions", ignore, err)
+			t.Fatalf("with IgnoreInvalidJournal = %v: got %v, want *NewerFormatError with both versions", ignore, err)
 		}
 		if fingerprintFiles(t, disk) != before {
 			t.Error("the failed Open modified files")

@@ -245,7 +245,7 @@ func (r *shortRun) cutPowerAtEachOp(name string) (images, replayed int) {
 				seeds = 1 // these modes are deterministic
 			}
 			for seed := range seeds {
-				name := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
+				name := fmt.Sprintf("%s: power cut at operation %d, crash mode %v, image %d", name, op, mode, seed)
 				replayed += r.checkRecovery(name, r.disk.CrashAt(op, mode, uint64(op)*2+seed), r.allowedStates(op))
 				images++
 			}

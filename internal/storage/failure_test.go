@@ -82,7 +82,7 @@ func TestCommit_KeepsSpareJournalAfterFullDisk(t *testing.T) {
 		t.Fatalf("got %v, want *DiskFullError", err)
 	}
 	if got := env.Stats().Journals.Spares; got != spares || spares == 0 {
-		t.Errorf("%d spare journals, want %d", got, spares)
+		t.Errorf("%d spare journals, want the %d from before the failure, and at least one", got, spares)
 	}
 	must(t, put(env, "key", "value"))
 }
@@ -99,7 +99,7 @@ func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 	before := env.Stats().Journals
 	disk.Fail(errorfs.Nth(0, vfs.ErrNoSpace, errorfs.Rename, errorfs.Remove))
 	if _, ok := errors.AsType[*storage.DiskFullError](env.Sync()); !ok || env.Failed() != nil {
-		t.Fatalf("a full disk failed the environment: %v", env.Failed())
+		t.Fatalf("Failed = %v after a Sync on a full disk, want nil, and a *DiskFullError from the Sync", env.Failed())
 	}
 	if got := env.Stats().Journals; got.Files+got.Spares != before.Files+before.Spares {
 		t.Errorf("%d journals are tracked after the failed sync, want %d", got.Files+got.Spares, before.Files+before.Spares)

@@ -95,7 +95,7 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 // that built on it failed with the same error, which is passed as nextErr.
 func checkSameError(commitErr, nextErr error) error {
 	if nextErr == nil || !errors.Is(nextErr, commitErr) {
-		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", commitErr, nextErr) //nolint:errorlint // the error is only printed
+		return fmt.Errorf("a commit failed (%w), and the commit that built on it returned %v, want the same error", commitErr, nextErr) //nolint:errorlint // the error is only printed
 	}
 	return commitErr
 }
@@ -124,7 +124,7 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 			}
 		}
 	}
-	for _, kind := range []string{"failed", "disk full", "open refused"} {
+	for _, kind := range []string{"failed", "disk full", "Open or Close failed"} {
 		if outcomes[kind] == 0 {
 			t.Errorf("%s never happened: %v", kind, outcomes)
 		}
@@ -148,7 +148,7 @@ func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, outc
 	case err == nil:
 		outcomes["no effect"]++
 	case env == nil:
-		outcomes["open refused"]++
+		outcomes["Open or Close failed"]++
 	case errors.As(err, &diskFullErr):
 		outcomes["disk full"]++
 		wantUsable(t, name, env, digests)
@@ -277,7 +277,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	must(t, readOnly.Close())
 	for _, op := range crashed.Ops()[ops:] {
 		if op.Kind != memfs.Lock && op.Kind != memfs.Create {
-			t.Errorf("unexpected file operation: %v", op)
+			t.Errorf("file operation %v, want none but creating and taking the lock", op)
 		}
 	}
 	must(t, env.Close())
@@ -332,7 +332,7 @@ func TestCommit_RecyclesJournalsWhenDiskIsFull(t *testing.T) {
 		must(t, err)
 	}
 	if refused == 0 || env.Stats().Journals.Recycled < 10 {
-		t.Errorf("%d commits refused, %+v: the disk was never full", refused, env.Stats().Journals)
+		t.Errorf("%d commits refused, journals %+v; want at least one refused and 10 journals recycled", refused, env.Stats().Journals)
 	}
 }
 
@@ -355,7 +355,7 @@ func TestFlush_NeedsNoFreeSpace(t *testing.T) {
 		t.Fatalf("got %v, want *DiskFullError", err)
 	}
 	if held := env.Stats().HeldBytes; held > 2*opts.MaxUnflushedBytes {
-		t.Errorf("%d bytes in memory, the bound is %d", held, opts.MaxUnflushedBytes)
+		t.Errorf("%d bytes of page versions in memory, want at most twice MaxUnflushedBytes (%d)", held, opts.MaxUnflushedBytes)
 	}
 	must(t, env.Flush())
 	must(t, env.Sync())

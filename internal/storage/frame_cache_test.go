@@ -51,7 +51,7 @@ func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 			tree, _ := tx.Tree("t") // reads a page of the catalog
 			got, found, err := tree.Get(fmt.Appendf(nil, "%08d", i))
 			if err != nil || !found || !bytes.Equal(got, testValue(i)) {
-				return fmt.Errorf("value %d: found %v, %d bytes, error %w", i, found, len(got), err)
+				return fmt.Errorf("value %d: found %v, %d bytes, error %w; want the 1024 bytes of testValue", i, found, len(got), err)
 			}
 			if tx.PinnedBytes() > pinnedMax {
 				return fmt.Errorf("%d bytes pinned, want at most %d", tx.PinnedBytes(), pinnedMax)
@@ -88,7 +88,7 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 		}
 		for i, got := range values {
 			if !bytes.Equal(got, testValue(i)) {
-				return fmt.Errorf("value %d changed while it was held", i)
+				return fmt.Errorf("value %d changed while its page was pinned", i)
 			}
 		}
 		return nil

@@ -147,7 +147,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		}
 	}
 	if refused == 0 {
-		t.Error("no space is reserved for deletions")
+		t.Error("all writes without UseDeleteReserve succeeded on a full disk, want some refused")
 	}
 	for i := range 20 {
 		if err := putTombstone(true, i); err != nil {
@@ -202,7 +202,7 @@ func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 		}
 		neverCalled := kind == errorfs.Map && (storagetest.Encrypted || storage.MappingForbidden)
 		if refused != 20 && !neverCalled {
-			t.Errorf("%v: %d commits refused, want 20", kind, refused)
+			t.Errorf("%v: %d commits and flushes refused, want 20", kind, refused)
 		}
 		must(t, put(env, "key", "value"))
 		must(t, env.Flush())

@@ -67,7 +67,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	problem = waitForLine(lines, "idle")
 	for name, pattern := range map[string][]byte{"text": marker, "key": key} {
 		if hits := countInMemory(t, child.Process.Pid, pattern); problem != "" || hits > 0 {
-			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, problem)
+			t.Errorf("%d memory locations of the idle process contain the %s, want none: %s", hits, name, problem)
 		}
 	}
 	must(t, in.Close())

@@ -70,7 +70,7 @@ func (h *hotSet) wantCoverage(t *testing.T) {
 	s := h.env.Stats()
 	t.Logf("%d commits, %d bytes journaled; at most %d bytes of journals, bound %d", h.commits, s.JournaledBytes, h.peak, h.limit)
 	if s.JournaledBytes < 2*h.limit || s.Journals.Recycled == 0 {
-		t.Errorf("%d bytes journaled, %d journals recycled: too little to prove anything", s.JournaledBytes, s.Journals.Recycled)
+		t.Errorf("%d bytes journaled, %d journals recycled; want at least twice the limit journaled, and one recycled", s.JournaledBytes, s.Journals.Recycled)
 	}
 }
 

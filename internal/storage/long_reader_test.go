@@ -72,7 +72,7 @@ func TestRenew_IsSafeWithConcurrentWriter(t *testing.T) {
 			for last := int64(0); ; {
 				current := readCounter(t, tx)
 				if current < last {
-					t.Errorf("a reader moved from %d back to %d", last, current)
+					t.Errorf("a reader saw the counter at %d, and at %d after Renew; want it never to decrease", last, current)
 				}
 				last = current
 				select {
@@ -130,7 +130,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 		}
 		write(commits / 5 * (5 - readers))
 		if s := env.Stats(); readers > 0 && s.HeldBytes < int64(s.UsedPages)*8192/2 {
-			t.Errorf("%d bytes held of %d pages: too few to prove anything", s.HeldBytes, s.UsedPages)
+			t.Errorf("%d bytes of page versions in memory, want the readers to retain at least half of the %d pages", s.HeldBytes, s.UsedPages)
 		}
 		usedPagesByReaders[readers] = env.Stats().UsedPages
 		for _, tx := range old {
@@ -173,7 +173,7 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 		must(t, put(env, "a", "2"))
 		wait(29 * time.Second)
 		if count(oldReaderWarning) != 0 {
-			t.Errorf("logged too early:\n%s", log.String())
+			t.Errorf("logged a reader after 29 s, want no warning before 30 s:\n%s", log.String())
 		}
 		wait(10 * time.Minute)
 		if count(oldReaderWarning) != 1 || !strings.Contains(log.String(), "readers=1 age=30s pages_held=") {

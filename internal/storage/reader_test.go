@@ -178,7 +178,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	stop.Store(true)
 	readers.Wait()
 	if !hasEnoughActivity() {
-		t.Errorf("too few flushes and syncs during the reads to prove anything: %+v", env.Stats())
+		t.Errorf("stats = %+v, want at least 10 flushes and 5 syncs during the reads", env.Stats())
 	}
 }
 

@@ -23,7 +23,7 @@ func wantSums(t *testing.T, disk *memfs.FS, r storage.Report) {
 		sum += s.Bytes
 	}
 	if sum != r.DataBytes+r.BeyondBytes {
-		t.Errorf("the parts have %d bytes, the file %d and %d beyond it: %+v", sum, r.DataBytes, r.BeyondBytes, r)
+		t.Errorf("the parts add up to %d bytes, want DataBytes (%d) + BeyondBytes (%d): %+v", sum, r.DataBytes, r.BeyondBytes, r)
 	}
 	if used := disk.UsedBytes(); r.TotalBytes() != used {
 		t.Errorf("all files have %d bytes, the report says %d", used, r.TotalBytes())
@@ -123,17 +123,17 @@ func TestReport_DetailsMatchPageLayout(t *testing.T) {
 	// The leaf has a 64-byte header, a 2-byte slot, and an entry with 4 bytes of lengths, a 1-byte
 	// key and a 12-byte reference to the overflow run. The run has a header and the value.
 	if want := int64(64+2+4+1+12) + 64 + 10_000; tree.UsedBytes != want || tree.LeafPages != 1 || tree.OverflowPages != 2 || tree.Bytes != 3*8192 {
-		t.Errorf("tree: %+v, want %d bytes used", tree, want)
+		t.Errorf("tree: %+v, want %d bytes used, in 1 leaf and 2 overflow pages", tree, want)
 	}
 	if want := int64(64 + 10*16); fixed.UsedBytes != want || fixed.Entries != 10 || fixed.Depth != 1 {
-		t.Errorf("fixed: %+v, want %d bytes used", fixed, want)
+		t.Errorf("fixed: %+v, want %d bytes used, 10 entries and depth 1", fixed, want)
 	}
 	usage := rows.Rows
 	if usage.RowBytes != 3*1000+100+9000 || usage.DeadBytes != 500 || usage.UnmadeBytes != 6*8192 || rows.SectionPages != 8 || rows.OverflowPages != 2 {
 		t.Errorf("rows = %+v, want 12100 row bytes, 500 dead bytes, 8 section pages (6 unused) and 2 overflow pages", rows)
 	}
 	if sum := usage.RowBytes + usage.DeadBytes + usage.FreeBytes + usage.UnmadeBytes + usage.OtherBytes; sum != 10*8192 {
-		t.Errorf("rows: the parts have %d bytes of %d", sum, 10*8192)
+		t.Errorf("rows: the parts add up to %d bytes, want %d", sum, 10*8192)
 	}
 	if rows.Density <= 0 || rows.Density >= 1 || byName[""].Kind != "tree" || byName[""].Entries != 3 {
 		t.Errorf("density = %f, catalog = %+v, want a density between 0 and 1 and a tree with 3 entries", rows.Density, byName[""])

@@ -45,7 +45,7 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	now = now.Add(time.Second)
 	list := env.Transactions()
 	if len(list) != 2 || list[0].PagesHeld < 1 {
-		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
+		t.Fatalf("Transactions = %+v, want two, the first of which retains pages (and a journal record, if it is a reader)", list)
 	}
 	wantTransactions(storage.Transaction{Kind: storage.Writing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: list[0].PagesHeld},
 		storage.Transaction{ID: 2, Count: 2, OldestAge: 3 * time.Second})
@@ -61,7 +61,7 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	list = env.Transactions()
 	// the old readers retain the journal record of transaction 3
 	if len(list) != 2 || list[0].PagesHeld < 1 || list[0].HeldBytes < 4096 {
-		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
+		t.Fatalf("Transactions = %+v, want two, the first of which retains pages (and a journal record, if it is a reader)", list)
 	}
 	wantTransactions(storage.Transaction{ID: 2, Count: 2, OldestAge: 4 * time.Second, ReplacedAge: time.Second, PagesHeld: list[0].PagesHeld, HeldBytes: list[0].HeldBytes},
 		storage.Transaction{ID: 3, Count: 1, OldestAge: time.Second})

@@ -173,7 +173,7 @@ func (n *testNode) importDump(database, dump string) {
 	must(n.t, err)
 	defer resp.Body.Close()
 	if response, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode >= 300 {
-		n.t.Fatalf("import: %d %s %v", resp.StatusCode, response, err)
+		n.t.Fatalf("import: got status %d, body %s, error %v; want success", resp.StatusCode, response, err)
 	}
 }
 
@@ -197,7 +197,7 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			})
 			awaitShipped := func() {
 				last := uint64(n.db("Shop").Env().LastCommit().Tx)
-				await(t, "the log is shipped", func() bool {
+				await(t, "the backup has the journal up to the last commit", func() bool {
 					all := n.listRestorePoints(source).Databases
 					return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= last
 				})

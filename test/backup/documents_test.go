@@ -67,7 +67,7 @@ func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 					withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
-					t.Errorf("unexpected preview %s", got)
+					t.Errorf("preview = %s, want users/1 only in the backup, users/2 as Grace in the backup and as Later now, and users/9 in neither", got)
 				}
 				wantContains(t, n.mustRequest("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
 					`"Total":2`, "Ada", "Grace")
@@ -106,7 +106,7 @@ func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, object{"Continuous": true})
 	source := object{"BackupLocation": s.folder, "Ids": []string{"note"}, "Into": "Shop"}
 	awaitShipped := func(tx uint64) {
-		await(t, "the log is shipped", func() bool {
+		await(t, "the backup has the journal up to the required transaction", func() bool {
 			all := n.listRestorePoints(object{"BackupLocation": s.folder}).Databases
 			return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
 		})
@@ -121,7 +121,7 @@ func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 		`"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
 	result := decode[restoreResult](t, n.awaitCompleted("", n.mustRequest("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
 	if !result.Time.Equal(point.Time) || result.Transaction < uint64(point.Tx) {
-		t.Errorf("got %+v, want %+v", result, point)
+		t.Errorf("restore result = %+v, want the time of the commit %+v, and its transaction or a later one", result, point)
 	}
 	wantContains(t, n.mustRequest("GET", "/databases/Shop/docs?id=note", nil), "wanted")
 }

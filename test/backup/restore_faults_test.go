@@ -130,7 +130,7 @@ func TestRestore_ValidatesBeforeWriting(t *testing.T) {
 	wantRejected(n, http.StatusBadRequest, object{"Transaction": "7"}, "property Transaction is string, expected an integer")
 	wantRejected(n, http.StatusBadRequest, object{"Type": "GoogleCloud"}, "not supported")
 	if !n.listRestorePoints(object{"BackupLocation": "shop"}).NeedsKey {
-		t.Error("the list of restore points does not report that a key is needed")
+		t.Error("the list of restore points has NeedsKey = false, want true")
 	}
 	strict := startNode(t, "--Backup.LocalRootPath="+root, "--Security.UnsecuredEncryption.Allowed=false")
 	wantRejected(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
@@ -250,7 +250,7 @@ func TestRestore_PowerCuts(t *testing.T) {
 				}
 				restarted.kill()
 			}
-			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(crashPoints), lastOp-firstOp, completeCount)
+			t.Logf("%d cuts in %d operations; %d of them left a complete database", len(crashPoints), lastOp-firstOp, completeCount)
 		})
 	}
 }

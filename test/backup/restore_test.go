@@ -275,11 +275,11 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 	point, want := n.db("Shop").Env().LastCommit(), backuptest.ExactDigest(t, n.db("Shop"))
 	s.applyRandomChanges()
 	end := uint64(n.db("Shop").Env().LastCommit().Tx)
-	await(t, "the log is shipped", func() bool { return isShippedUpTo(end) })
+	await(t, "the backup has the journal up to the last commit", func() bool { return isShippedUpTo(end) })
 	for name, at := range map[string]object{"ByTx": {"Transaction": point.Tx}, "ByTime": {"PointInTime": point.Time}} {
 		got := n.restore(name, s.folder, at)
 		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
-			t.Fatalf("%s: got %+v, want %+v", name, got, point)
+			t.Fatalf("%s: restore result = %+v, want a timeline, and the time and the transaction of the commit %+v (by time, a later transaction is allowed)", name, got, point)
 		}
 		// A restore by time may include a later commit with the same timestamp, whose contents
 		// differ.
@@ -466,7 +466,7 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			n.mustRequest("PUT", "/databases/"+name+"/docs?id=word", object{"Turn": i})
 			vector := loadVector(n, name, "decided")
 			if status, response := putClusterWide(n, name, vector); status >= 300 {
-				t.Fatalf("a cluster-wide transaction on node %d: %s", i, response)
+				t.Fatalf("a cluster-wide transaction on node %d returned %s, want success", i, response)
 			}
 			if status, _ := putClusterWide(n, name, vector); status != http.StatusConflict {
 				t.Errorf("a stale cluster-wide transaction got status %d, want 409", status)
@@ -475,7 +475,7 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 		}
 		after, err := a.db(name).Stats()
 		if must(t, err); after.Documents.Conflicts != stats.Documents.Conflicts || after.Documents.Revisions != stats.Documents.Revisions {
-			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
+			t.Errorf("statistics before the new writes = %+v, after them = %+v; want the same numbers of conflicts and revisions", stats.Documents, after.Documents)
 		}
 		wantContains(t, a.mustRequest("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
 		// The known vector is the change vector of all writes that a database has. Subscriptions
@@ -486,7 +486,7 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 		}
 		audit := b.mustRequest("GET", "/admin/audit", nil)
 		if wantContains(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {
-			t.Error("the key is in a log")
+			t.Error("the encryption key is in the audit log or the node's log, want it in neither")
 		}
 	}
 }

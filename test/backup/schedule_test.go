@@ -155,7 +155,7 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 			// time. Two backups in a minute are then tolerated, because the next owner may repeat a
 			// backup that the previous owner could not record.
 			if minuteHasBackup[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
-				t.Errorf("the minute of %v has two backups", backup.Time)
+				t.Errorf("the minute of %v has two backups, want one", backup.Time)
 			}
 			minuteHasBackup[minute] = true
 		}
@@ -326,13 +326,13 @@ func TestSchedule_ReportsProblemsAndReleasesLogHolds(t *testing.T) {
 	wantContains(t, n.mustRequest("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
 	wantContains(t, n.mustRequest("GET", "/databases/shop/tasks/status", nil), "Failing")
 	if strings.Contains(n.log(), "without a recent proven backup") {
-		t.Error("a new database got a warning immediately")
+		t.Error("the log already warns about a missing proven backup, want no such warning while the databases are new")
 	}
 	clockOffset.Store(int64(time.Hour))
 	n.awaitText("/admin/cluster/events", "reports unprotected writes")
 	n.awaitText("/admin/cluster/events", "without a recent proven backup: bare")
 	if log := n.log(); strings.Count(log, `msg="backup problem"`) != 2 || strings.Count(log, "without a recent proven backup") != 1 {
-		t.Errorf("want 2 backup problems in the log, one about a missing proven backup; got:\n%s", log)
+		t.Errorf("want 2 backup problems in the log, and also 1 warning about a missing proven backup; got:\n%s", log)
 	}
 
 	definition["TaskId"], definition["LocalSettings"] = id, object{"FolderPath": t.TempDir()}

@@ -120,7 +120,7 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	c.WaitUntil("C has replaced A", func() error {
 		members, err := completeGroupMembers(t.Context(), c, 1, movingDB)
 		if err == nil && slices.Contains(members, "A") {
-			err = fmt.Errorf("the members are %v", members)
+			err = fmt.Errorf("the members are %v, want them without A", members)
 		}
 		return err
 	})

@@ -79,7 +79,7 @@ func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db st
 	}
 	topology, want := record.Topology, map[string]int{nodes.Database: nodes.Count, movingDB: 2}[db]
 	if len(topology.Members) != want || len(topology.Promotables)+len(topology.Rehabs) > 0 {
-		return nil, fmt.Errorf("its group is %+v, want %d members", topology, want)
+		return nil, fmt.Errorf("its group is %+v, want %d members and no promotables or rehabs", topology, want)
 	}
 	return topology.Members, nil
 }
@@ -178,7 +178,7 @@ func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 			first = owners
 		}
 		if len(owners) < len(databases) || !maps.Equal(owners, first) {
-			return fmt.Errorf("node A reports the owners %v, but node %s reports %v", first, nodes.Tag(node), owners)
+			return fmt.Errorf("node A reports the owners %v, and node %s reports %v; want the same owners, and a task for each database", first, nodes.Tag(node), owners)
 		}
 	}
 	return nil

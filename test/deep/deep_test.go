@@ -69,7 +69,7 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := repo.hasChanged(t.Context(), part{packages: []string{"./a"}}); err != nil || got != want {
-			t.Errorf("%s: got %v, %v, want %v", situation, got, err, want)
+			t.Errorf("%s: hasChanged() = %v, %v; want %v", situation, got, err, want)
 		}
 	}
 	write("go.mod", "module example.org/m\n\ngo 1.26\n")

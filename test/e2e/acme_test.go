@@ -50,7 +50,7 @@ func TestPebble_CertCommandWritesCertificateThatServerLoads(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.*"))
 	for _, file := range append(files, dir) {
 		if info, err := os.Stat(file); err != nil || info.Mode().Perm()&0o077 != 0 {
-			t.Errorf("others can read %s", file)
+			t.Errorf("%s is missing or open to other users, want permissions for its owner only", file)
 		}
 	}
 }

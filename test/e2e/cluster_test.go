@@ -145,7 +145,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 						return // the node was killed, or the iteration is over
 					}
 					if resp.status != 201 {
-						t.Errorf("PUT %s: status %d: %s", id, resp.status, resp.body)
+						t.Errorf("PUT %s: status %d, want 201: %s", id, resp.status, resp.body)
 						return
 					}
 					mu.Lock()
@@ -180,7 +180,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 		}
 		if code, out := runBinary(t, "check", c.dirs[i]); code != 0 {
-			t.Errorf("check after the kills: exit code %d\n%s", code, out)
+			t.Errorf("check after the kills: exit code %d, want 0\n%s", code, out)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func raiseFormatVersion(t *testing.T, dir string) int {
 		}
 		b, err := os.ReadFile(name)
 		if err != nil || len(b) != headerBytes {
-			t.Fatalf("read %s: %d bytes, %v", name, len(b), err)
+			t.Fatalf("read %s: got %d bytes and error %v, want a whole header", name, len(b), err)
 		}
 		binary.LittleEndian.PutUint32(b[versionOffset:], 999)
 		binary.LittleEndian.PutUint64(b[checksumOffset:], xxh3.Hash(b[:checksumOffset]))
@@ -170,7 +170,7 @@ func TestHealthcheck_ReportsWhetherServerResponds(t *testing.T) {
 	markSmokeTest(t)
 	s := startServer(t, t.TempDir())
 	if code, out := runBinary(t, "healthcheck", "--url", s.url); code != 0 {
-		t.Errorf("healthcheck of a running server: got exit code %d\n%s", code, out)
+		t.Errorf("healthcheck of a running server: got exit code %d, want 0\n%s", code, out)
 	}
 	s.kill()
 	if code, out := runBinary(t, "healthcheck", "--url", s.url); code == 0 {

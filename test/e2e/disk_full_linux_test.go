@@ -52,7 +52,7 @@ func TestServer_SurvivesFullDisk(t *testing.T) {
 	test.wantAllAcked(t)
 	test.server.kill()
 	if code, out := runBinary(t, "check", disk.dataDir()); code != 0 {
-		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
+		t.Errorf("check after %d rounds: exit code %d, want 0\n%s", rounds, code, out)
 	}
 	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", test.totalRefusals, test.recreated, test.longestResume)
 }
@@ -217,7 +217,7 @@ func wantDiskFull(t *testing.T, request string, resp httpResponse) {
 	}
 	resp.decode(t, &body)
 	if resp.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
-		t.Errorf("%s on a full disk: status %d, %s: %s", request, resp.status, body.Type, body.Message)
+		t.Errorf("%s on a full disk: got status %d, %s: %s; want status 500 and a DiskFullException that mentions the full disk", request, resp.status, body.Type, body.Message)
 	}
 }
 
@@ -324,7 +324,7 @@ func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 			break
 		}
 		if state.Status != "InProgress" || time.Now().After(deadline) {
-			t.Fatalf("compaction on a full disk: %s: %s", state.Status, state.Result.Message)
+			t.Fatalf("compaction on a full disk is %s, want Completed: %s", state.Status, state.Result.Message)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

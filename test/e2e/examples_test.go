@@ -17,7 +17,7 @@ import (
 var skippedExamples = map[string]string{
 	"s3://":                  "needs S3; test/targets has it",
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
-	"cert acme":              "needs a certificate authority; the Pebble tests run it",
+	"cert acme":              "needs a certificate authority; the tests in acme_test.go run it",
 	"operation kill-query":   "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
 }
 
@@ -90,7 +90,7 @@ func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	}
 	scripts := append(collectExamples(t, "", nil), collectExamples(t, "man", nil)...)
 	if len(scripts) < 40 {
-		t.Fatalf("found the examples of only %d commands", len(scripts))
+		t.Fatalf("found the examples of %d commands, want at least 40", len(scripts))
 	}
 	for _, s := range scripts {
 		t.Run(strings.TrimSpace("rookery "+s.command), func(t *testing.T) {

@@ -83,7 +83,7 @@ func runGuide(t *testing.T, s *server, path string) {
 		shell.Dir = dir
 		out, err := shell.CombinedOutput()
 		if err != nil {
-			t.Errorf("%s\n%v\n%s", commands, err, out)
+			t.Errorf("the commands\n%s\nfailed with %v, and printed:\n%s", commands, err, out)
 		}
 		got := toDocumented.Replace(string(out))
 		diff := cmp.Diff(normalizeOutput(got), normalizeOutput(want))

@@ -44,7 +44,7 @@ func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	t.Helper()
 	code, out, errOut := runWithInput(t, input, env, args...)
 	if code != 0 {
-		t.Fatalf("%q: exit code %d\n%s%s", args, code, out, errOut)
+		t.Fatalf("%q: exit code %d, want 0\n%s%s", args, code, out, errOut)
 	}
 	return out
 }
@@ -253,7 +253,7 @@ func TestKey_RejectsInvalidArguments(t *testing.T) {
 	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDirr=x"}, "DataDir")
 	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "no data directory")
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("a read-only command created %v, %v", entries, err)
+		t.Errorf("the directory has the entries %v (error %v), want none, because key print must not create a data directory", entries, err)
 	}
 	wantRejected([]string{"key", "unknown"}, "unknown")
 }

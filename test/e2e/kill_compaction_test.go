@@ -32,7 +32,7 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 		stateCounts[compactionState(filepath.Join(dir, "Databases", "shop"))]++
 		s = startServer(t, dir)
 		if got := s.mustRequest(t, "GET", "/databases/Shop/stats", "").documentCount(t); got != want {
-			t.Fatalf("%d documents after the killed compaction, want %d (seed %d, %v)", got, want, seed, stateCounts)
+			t.Fatalf("%d documents after the killed compaction, want %d (seed %d; the kills so far left %v)", got, want, seed, stateCounts)
 		}
 		s.mustRequest(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
 		if code := s.terminate(t); code != 0 {
@@ -41,10 +41,10 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	}
 	t.Logf("seed %d: kills left %v", seed, stateCounts)
 	if code, out := runBinary(t, "compact", dir, "Shop"); code != 0 {
-		t.Errorf("compact: exit code %d\n%s", code, out)
+		t.Errorf("compact: exit code %d, want 0\n%s", code, out)
 	}
 	if code, out := runBinary(t, "check", dir); code != 0 {
-		t.Errorf("check: exit code %d\n%s", code, out)
+		t.Errorf("check: exit code %d, want 0\n%s", code, out)
 	}
 }
 

@@ -64,7 +64,7 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
 	if code, out := runBinary(t, "check", dir); code != 0 {
-		t.Errorf("check after %d kills: exit code %d\n%s", loops, code, out)
+		t.Errorf("check after %d kills: exit code %d, want 0\n%s", loops, code, out)
 	}
 }
 
@@ -127,7 +127,7 @@ func (h *writeHistory) write(ctx context.Context, t *testing.T, s *server, loop,
 		return false
 	}
 	if resp.status != 201 {
-		t.Errorf("PUT %s: status %d: %s", id, resp.status, resp.body)
+		t.Errorf("PUT %s: status %d, want 201: %s", id, resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -152,7 +152,7 @@ func (h *writeHistory) writeBatch(ctx context.Context, t *testing.T, s *server, 
 		return false
 	}
 	if resp.status != 201 {
-		t.Errorf("POST bulk_docs: status %d: %s", resp.status, resp.body)
+		t.Errorf("POST bulk_docs: status %d, want 201: %s", resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -251,7 +251,7 @@ func loadValueFrom(t *testing.T, s *server, database, id string) (string, bool) 
 	var found struct{ Results []struct{ V string } }
 	resp.decode(t, &found)
 	if resp.status != 200 || len(found.Results) != 1 {
-		t.Fatalf("GET %s: status %d: %s", id, resp.status, resp.body)
+		t.Fatalf("GET %s: status %d, want 200 and one document: %s", id, resp.status, resp.body)
 	}
 	return found.Results[0].V, true
 }

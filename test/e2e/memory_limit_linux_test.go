@@ -161,7 +161,7 @@ func (l *importLoad) putNextBatch(ctx context.Context, t *testing.T, w int, cras
 		return false
 	}
 	if err != nil || resp.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
+		t.Errorf("bulk_docs: error %v, status %d, want 201: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
 		return false
 	}
 	l.ackedBatches[w].Add(1)
@@ -183,7 +183,7 @@ func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 			return
 		}
 		if resp.status != 200 {
-			t.Errorf("GET %s while others write: status %d: %.300s", id, resp.status, resp.body)
+			t.Errorf("GET %s while others write: status %d, want 200: %.300s", id, resp.status, resp.body)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func (l *importLoad) wantAckedBatches(t *testing.T) {
 	l.server.mustRequest(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
 	got, acked := stats.CountOfDocuments, l.ackedDocuments()
 	if got < acked || got > acked+importWriters*importBatchDocs || got%importBatchDocs != 0 {
-		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, acked, importBatchDocs)
+		t.Errorf("%d documents are stored, want the %d acknowledged ones and at most one more batch per writer, in whole batches of %d", got, acked, importBatchDocs)
 	}
 }
 

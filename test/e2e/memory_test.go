@@ -45,7 +45,7 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 			for i := range documents {
 				resp, err := s.request(t.Context(), "PUT", fmt.Sprintf("/databases/Peak/docs?id=large/%d-%d", c, i), `{"Text":"`+text+`"}`)
 				if err != nil || resp.status != 201 {
-					t.Errorf("PUT: %v, status %d: %.200s", err, resp.status, resp.body)
+					t.Errorf("PUT: error %v, status %d, want 201: %.200s", err, resp.status, resp.body)
 					return
 				}
 			}
@@ -91,7 +91,7 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 		t.Errorf("the statistics account for %d of %d resident bytes, want them within a tenth", after.Explained, after.Resident)
 	}
 	if len(after.DataFiles) == 0 {
-		t.Error("no data file is mapped")
+		t.Error("the memory statistics list no mapped data file, want at least one")
 	}
 	t.Logf("anonymous: %d before, %d at the peak, %d after; resident %d, explained %d",
 		before.Anonymous, peak, after.Anonymous, after.Resident, after.Explained)
@@ -142,7 +142,7 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	peak := s.putLarge(t, 2, 8)
 	s.mustRequest(t, "GET", "/databases/Peak/docs?pageSize=1000", "")
 	if stats := s.memoryStats(t); stats.Resident > 0 && max(peak, stats.Anonymous) > limit {
-		t.Errorf("%d bytes at the peak, %d now; %d are allowed", peak, stats.Anonymous, limit)
+		t.Errorf("anonymous memory was %d bytes at the peak and is %d now, want at most %d", peak, stats.Anonymous, limit)
 	}
 	t.Logf("%d MiB of anonymous memory at the peak while writing large documents; the limit is %d MiB", peak>>20, limit>>20)
 	s.kill()
@@ -171,6 +171,6 @@ func (s *server) putBatch(t *testing.T, client, batch, count int) {
 	body.WriteString("]}")
 	resp, err := s.request(t.Context(), "POST", "/databases/Peak/bulk_docs", body.String())
 	if err != nil || resp.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s", err, resp.status, resp.body)
+		t.Errorf("bulk_docs: error %v, status %d, want 201: %.300s", err, resp.status, resp.body)
 	}
 }

@@ -37,7 +37,7 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 			out, err := binaryCommand(t, args...).CombinedOutput()
 			text := strings.Join(strings.Fields(string(out)), " ")
 			if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
-				return fmt.Errorf("%s (%v)", out, err) //nolint:errorlint // it may be nil
+				return fmt.Errorf("the command printed %s (error: %v)", out, err) //nolint:errorlint // it may be nil
 			}
 			t.Logf("rookery %s\n%s", strings.Join(args, " "), out)
 			return nil

@@ -91,7 +91,7 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 		cmd.Stdout, cmd.Stderr = &stdout, &stderr
 		_ = cmd.Run()
 		if code := cmd.ProcessState.ExitCode(); code != wantCode || stdout.Len() > 0 || !strings.Contains(stderr.String(), "documents written") {
-			t.Fatalf("%s: got exit code %d, %q on standard output\n%s", scenario, code, stdout.String(), stderr.String())
+			t.Fatalf("%s: got exit code %d and the standard output %q; want the scenario's exit code, no standard output, and a count of the documents written on standard error:\n%s", scenario, code, stdout.String(), stderr.String())
 		}
 		docs := readSalvagedDump(t, filepath.Join(outDir, "documents.ravendbdump"))
 		for id, text := range docs {

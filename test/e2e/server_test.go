@@ -234,7 +234,7 @@ func (s *server) mustRequest(t *testing.T, method, path, body string) httpRespon
 		t.Fatalf("%s %s: %v\n%s", method, path, err, s.log())
 	}
 	if resp.status/100 != 2 {
-		t.Fatalf("%s %s: status %d: %s", method, path, resp.status, resp.body)
+		t.Fatalf("%s %s: status %d, want 2xx: %s", method, path, resp.status, resp.body)
 	}
 	return resp
 }

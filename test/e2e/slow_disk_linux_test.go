@@ -91,7 +91,7 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	removeLimit()
 	took := <-writeDone
 	if len(readLatencies) == 0 || loggedAfter == 0 || hintedAfter == 0 {
-		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(readLatencies), loggedAfter, hintedAfter, tail(s.log()))
+		t.Fatalf("%d reads while the disk was slow, which was reported after %v in the log and after %v as a hint (0s means never); want at least one read and both reports\n%s", len(readLatencies), loggedAfter, hintedAfter, tail(s.log()))
 	}
 	slices.Sort(readLatencies)
 	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
@@ -108,7 +108,7 @@ func (s *server) putValue(t *testing.T, id, value string) {
 	t.Helper()
 	resp, err := s.request(t.Context(), "PUT", "/databases/Peak/docs?id="+id, fmt.Sprintf(`{"V":%q}`, value))
 	if err != nil || resp.status != 201 {
-		t.Errorf("PUT %s: %v, status %d: %.300s", id, err, resp.status, resp.body)
+		t.Errorf("PUT %s: error %v, status %d, want 201: %.300s", id, err, resp.status, resp.body)
 	}
 }
 

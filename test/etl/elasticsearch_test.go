@@ -179,7 +179,7 @@ func TestElasticsearch_RefusesOneDocument(t *testing.T) {
 	err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", `"much"`), index.change("orders/2", "4"))
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 ||
 		!strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
-		t.Errorf("got %v, want the first document refused for its Total", err)
+		t.Errorf("got %v, want only the first document refused, for its Total, and the second one loaded", err)
 	}
 	must(t, index.checkContents("orders/1=1 orders/2=4"))
 }

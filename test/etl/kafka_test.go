@@ -77,11 +77,11 @@ func TestKafka_InteroperatesWithKcat(t *testing.T) {
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
 `
 	if got := kcat(t, broker, "", "-C", "-e", "-Z", "-f", `%k %s %h\n`); got != want {
-		t.Errorf("kcat read unexpected records:\n%s", got)
+		t.Errorf("kcat read these records, want a put of orders/1 and a delete of orders/2 with the headers in the constant want:\n%s", got)
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
 	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
-		t.Errorf("got %+v, want the second message or change, and only that one, to be a tombstone or refused", got)
+		t.Errorf("got %+v, want the result that the test's comment describes", got)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 		"max.message.bytes")
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
 		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
-		t.Errorf("got %+v, want the second message or change, and only that one, to be a tombstone or refused", r)
+		t.Errorf("got %+v, want the result that the test's comment describes", r)
 	}
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))

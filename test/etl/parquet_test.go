@@ -87,7 +87,7 @@ func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 		t.Helper()
 		outside.Await(t, "the files have the rows", func() error {
 			if got, err := queryCurrentSales(t, dir); got != want {
-				return fmt.Errorf("got %s, %w", got, err)
+				return fmt.Errorf("DuckDB returned %s (error: %w), want only the rows of the current documents", got, err)
 			}
 			return nil
 		})

@@ -87,7 +87,7 @@ func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 			o.Connection.ConnectionString = text
 			if r := db.newDestination(o).Check(t.Context()); r.Reachable != (wantError == "") ||
 				!strings.Contains(r.Error, wantError) || r.Reachable && r.Guarantee != load.ExactlyOnce {
-				t.Errorf("%s: got %+v, want the error %q", text, r, wantError)
+				t.Errorf("%s: got %+v, want an error with %q (if that is empty: a connection and ExactlyOnce)", text, r, wantError)
 			}
 		}
 		o, base, caOption := db.options(), db.connectionString(), s.byDialect(";Root Certificate=", ";SslCa=")

@@ -49,7 +49,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				before := count()
 				outside.Await(t, "rows arrive", func() error {
 					if n := count(); n < before+200 {
-						return fmt.Errorf("there are only %d rows", n)
+						return fmt.Errorf("the table log has %d rows, want 200 more than before", n)
 					}
 					return nil
 				})
@@ -73,7 +73,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			outside.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
 				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
-					return fmt.Errorf("%v, %w", list, err)
+					return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", list, err)
 				}
 				return nil
 			})
@@ -142,7 +142,7 @@ func awaitTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	c.WaitUntil("the task has an owner", func() error {
 		var stats struct{ Results []struct{ Owner string } }
 		if err := c.Do(t.Context(), 0, "GET etl/stats?name=dw", nil, &stats); err != nil || len(stats.Results) != 1 || stats.Results[0].Owner == "" {
-			return fmt.Errorf("%v, %w", stats, err)
+			return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", stats, err)
 		}
 		owner = int(stats.Results[0].Owner[0] - 'A')
 		return nil

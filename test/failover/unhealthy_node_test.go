@@ -228,7 +228,7 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 				}
 				for _, host := range hosts {
 					if got := c.leadership(host); got.Leader != "A" || got.Term != term {
-						t.Errorf("node %s knows %+v, want A in term %d", host, got, term)
+						t.Errorf("node %s reports the leadership %+v, want the leader A in term %d", host, got, term)
 					}
 				}
 			})

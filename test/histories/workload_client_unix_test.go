@@ -144,7 +144,7 @@ func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, s
 		return err
 	}
 	if c.repeated.Add(1); repeatedIndex != index {
-		c.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)",
+		c.t.Errorf("anomaly: different responses in %s\n  %s was written at Raft index %d, and at %d on node %s (0: a conflict)",
 			c.group, requestID, index, repeatedIndex, nodes.Tag(c.node))
 	}
 	return nil

@@ -99,7 +99,7 @@ func (s *clusterWideSession) save() bool {
 	var response map[string]any
 	status := s.request("POST", "/bulk_docs", map[string]any{"TransactionMode": "ClusterWide", "Commands": s.commands}, &response)
 	if status != http.StatusCreated && status != http.StatusConflict {
-		s.h.t.Error(fmt.Sprint("status ", status, ": ", response))
+		s.h.t.Error(fmt.Sprint("a save must return 201 or 409, but returned the status ", status, ": ", response))
 	}
 	return status == http.StatusCreated
 }

@@ -160,7 +160,7 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	}
 	for m, possibleByKind := range table {
 		if len(possibleByKind) != len(scenarios) {
-			t.Errorf("%s: %d anomalies, want %d", m, len(possibleByKind), len(scenarios))
+			t.Errorf("%s: the table has rows for %d anomalies, want %d", m, len(possibleByKind), len(scenarios))
 		}
 	}
 	return table
@@ -215,7 +215,7 @@ func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
 			}
 			t.Logf("%d transactions, %d of them aborted", len(h.history), aborted)
 			if aborted > len(h.history)*9/10 {
-				t.Error("too few transactions committed to prove anything")
+				t.Error("too few transactions committed to prove anything, want at least a tenth of them")
 			}
 		})
 	}

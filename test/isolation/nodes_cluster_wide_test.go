@@ -66,7 +66,7 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 		var got json.RawMessage
 		c.WaitUntil("the read is served", func() error { return c.Do(t.Context(), nodeC, r.request, r.body, &got) })
 		if !strings.Contains(string(got), "RAFT:") {
-			t.Errorf("%v misses the transaction: %s", r, got)
+			t.Errorf("%v: got %s, want a response with the RAFT entry of the transaction that created x", r, got)
 		}
 	}
 }
@@ -152,9 +152,9 @@ func TestClusterWide_RetryOnAnotherNodeGetsSameResponse(t *testing.T) {
 	}
 	c.Heal()
 	if again, err := save(t.Context(), nodeC); again != first || err != nil {
-		t.Errorf("got index %d, %v; want %d", again, err, first)
+		t.Errorf("the retry got the Raft index %d, %v; want %d, as the first attempt did", again, err, first)
 	}
 	if latest, err := c.LoadClusterWide(t.Context(), nodeC, "x"); err != nil || latest[0].Value != 2 {
-		t.Errorf("x is %v, %v; want the later write", latest, err)
+		t.Errorf("x is %v, %v; want the Value 2 of the later write", latest, err)
 	}
 }

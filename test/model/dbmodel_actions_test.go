@@ -236,7 +236,7 @@ func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	return action{description: "reserve a HiLo range", cmd: cmd, apply: func(m *dbModel) error {
 		if cmd.Out.Low != m.hiLoMax+1 {
-			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLoMax)
+			return fmt.Errorf("the HiLo range is %+v, want a range that starts right after %d", cmd.Out, m.hiLoMax)
 		}
 		m.hiLoMax = cmd.Out.High
 		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLoMax), false)
@@ -404,7 +404,7 @@ func (g *generator) changeCounters() action {
 			applyCounterOp(d.counters, op)
 			total, ok := d.counters[op.Name]
 			if out := cmd.Out.Outcomes[i]; out.Exists != ok || ok && out.Total != total {
-				return fmt.Errorf("%+v: got %+v, want %d", op, out, total)
+				return fmt.Errorf("counter operation %+v: got %+v, want the total %d, and Exists only if the model has the counter", op, out, total)
 			}
 		}
 		if before != strings.Join(sortedKeys(d.counters), ",") {

@@ -89,7 +89,7 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`,
 		packageFile(t, "*.deb"))
 	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
-		t.Errorf("systemd-analyze verify:\n%s", out)
+		t.Errorf("systemd-analyze verify reported problems, want none:\n%s", out)
 	}
 	// With --threshold=15, systemd-analyze fails if it rates the service's exposure above 1.5, on a
 	// scale from 0 (fully confined) to 10.

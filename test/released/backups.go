@@ -87,7 +87,7 @@ var instanceProperties = []string{"Index", "ChangeVector", "Etag", "Subscription
 func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	archive := filepath.Join(root, "test", "released", "testdata", "backups", name+".tar.gz")
 	if _, err := os.Stat(archive); err == nil || filepath.Base(name) != name {
-		return fmt.Errorf("%q is no new name for an archive: what is recorded stays", name)
+		return fmt.Errorf("cannot record backups as %q: want a name without a directory that is not in use yet, because a recording is never overwritten", name)
 	}
 	tempDir, err := os.MkdirTemp("", "rookery-record-")
 	if err != nil {
@@ -107,7 +107,7 @@ func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	if err := pack(dir, archive); err != nil {
 		return err
 	}
-	fmt.Fprintf(progress, "recorded: commit %s\n", archive)
+	fmt.Fprintf(progress, "recorded %s; now commit it to the repository\n", archive)
 	return nil
 }
 
@@ -256,7 +256,7 @@ func (s *server) runOperation(base, path string, body, result any) error {
 		return s.getJSON(fmt.Sprint(base, "/operations/state?id=", started.OperationID), &state) == nil && state.Status != "InProgress"
 	})
 	if err != nil || state.Status != "Completed" {
-		return errors.Join(err, fmt.Errorf("POST %s is %s: %s", path, state.Status, state.Result))
+		return errors.Join(err, fmt.Errorf("the operation of POST %s has the status %s, want Completed: %s", path, state.Status, state.Result))
 	}
 	return json.Unmarshal(state.Result, result)
 }

@@ -15,7 +15,7 @@ func diffChecker(t *testing.T, diffFunc func(location string, want, got json.Raw
 		t.Helper()
 		got := diffFunc("", json.RawMessage(before), json.RawMessage(after))
 		if got == "" != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("compare(%s, %s) = %q, want %q", before, after, got, want)
+			t.Errorf("the difference between %s and %s is %q, want a description that contains %q (none at all if that is empty)", before, after, got, want)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // test/released/testdata/name in the checkout at root, and reports each step to progress.
 func Record(root, name string, progress io.Writer) (err error) {
 	if name == "" || filepath.Base(name) != name {
-		return fmt.Errorf("%q is no name for a folder", name)
+		return fmt.Errorf("invalid release name %q: want a file name without a directory", name)
 	}
 	testdata := filepath.Join(root, "test", "released", "testdata")
 	folder := filepath.Join(testdata, name)
@@ -49,7 +49,7 @@ func Record(root, name string, progress io.Writer) (err error) {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
 	}
-	fmt.Fprintf(progress, "recorded: commit %s\n", folder)
+	fmt.Fprintf(progress, "recorded %s; now commit it to the repository\n", folder)
 	return nil
 }
 

@@ -160,7 +160,7 @@ func (s setting) describeMismatch(effective []effectiveSetting, source string) s
 	case s.kind == "acts" && !effective[i].Acts:
 		return "the setting no longer has an effect"
 	case effective[i].Source != source, effective[i].Value != s.value && effective[i].Value != "***":
-		return fmt.Sprintf("given %q, the server has %q from %s", s.value, effective[i].Value, effective[i].Source)
+		return fmt.Sprintf("passed %q, but the server reports %q from the source %s; want the same value, from the source that the subtest uses", s.value, effective[i].Value, effective[i].Source)
 	}
 	return ""
 }

@@ -99,7 +99,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	add(b.shopURL, "--to-cert="+b.cert)
 	b.awaitValue("2", "x")
 	if log := b.run("audit", "list", b.url, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
-		t.Errorf("the audit log lacks the connection:\n%s", log)
+		t.Errorf("want an entry for GET /replication/connect with status 101 (Switching Protocols) in the audit log, got:\n%s", log)
 	}
 }
 

@@ -177,7 +177,7 @@ func (c testCluster) awaitConnected(node int, task, url string) {
 		var info struct{ DestinationURL, Error string }
 		err := c.Do(c.t.Context(), node, "GET task?type=PullReplicationAsSink&taskName="+task, nil, &info)
 		if err == nil && info.DestinationURL != url {
-			err = fmt.Errorf("%+v", info)
+			err = fmt.Errorf("the task reports %+v, want the awaited URL as its DestinationURL", info)
 		}
 		return err
 	})

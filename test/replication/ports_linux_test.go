@@ -115,7 +115,7 @@ func TestPorts_MatchTheManual(t *testing.T) {
 			}
 		}
 		if slices.Sort(ownPorts); !slices.Equal(slices.Compact(slices.Sorted(slices.Values(listening))), ownPorts) || connections == 0 {
-			t.Errorf("%s listens on %v with %d connections, and the manual says %v", s.url, listening, connections, ownPorts)
+			t.Errorf("%s listens on the ports %v and has %d connections; want the ports of the manual, %v, and at least one connection", s.url, listening, connections, ownPorts)
 		}
 	}
 }

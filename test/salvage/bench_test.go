@@ -30,7 +30,7 @@ func BenchmarkRun(b *testing.B) {
 		report, err := salvage.Run(salvage.Options{FS: vfs.OS(), Dir: dir + "/db", Out: dir + "/out", Now: time.Now, Force: true})
 		must(b, err)
 		if report.HasDamage() || report.Documents.Documents != int64(documents) {
-			b.Fatalf("got %d documents, damage %v, want %d", report.Documents.Documents, report.HasDamage(), documents)
+			b.Fatalf("got %d documents, damage %v; want %d and no damage", report.Documents.Documents, report.HasDamage(), documents)
 		}
 	}
 	var mem runtime.MemStats

@@ -272,7 +272,7 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 		}
 		outdated += got.report.Journals.Outdated
 		if t.Failed() || writtenBeforeGap == 0 {
-			t.Fatalf("seed %d, %d documents were written before the gap", seed, writtenBeforeGap)
+			t.Fatalf("seed %d failed; %d documents were written before the gap, and the test needs at least 1", seed, writtenBeforeGap)
 		}
 	}
 	if outdated == 0 {

@@ -59,7 +59,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 	for _, fact := range slices.Sorted(slices.Values(want)) {
 		if _, ok := got[fact]; !ok {
 			if missing++; missing < 10 {
-				t.Errorf("missing: %.300s", fact)
+				t.Errorf("the imported copy lacks the fact: %.300s", fact)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 		t.Error("no document was intact: the test is too weak")
 	}
 	if kind := uncoveredKind(); kind != "" {
-		t.Errorf("%s: %d were recovered and %d lost, want some of each, or the test is too weak", kind, numRecovered[kind], numLost[kind])
+		t.Errorf("of the facts of kind %s, %d were recovered and %d lost, want some of each, or the test is too weak", kind, numRecovered[kind], numLost[kind])
 	}
 }
 

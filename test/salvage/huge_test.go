@@ -110,6 +110,6 @@ func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
 		}
 	}
 	if len(wantHashes) > 0 {
-		t.Errorf("%d texts are missing or changed", len(wantHashes))
+		t.Errorf("%d of the huge documents are missing from the dump or changed, want none", len(wantHashes))
 	}
 }

@@ -209,7 +209,7 @@ func TestRun_DetectsChangedFiles(t *testing.T) {
 	}
 	_, err := salvage.Run(opts)
 	if _, ok := errors.AsType[*salvage.ChangedError](err); !ok || !changed {
-		t.Errorf("got %v, want *ChangedError (changed: %v)", err, changed)
+		t.Errorf("got %v, want *ChangedError (the test has changed the file: %v, want true)", err, changed)
 	}
 }
 

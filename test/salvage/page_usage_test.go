@@ -106,7 +106,7 @@ func (o salvageResult) wantOnly(t *testing.T, name, liveID, deletedID string) {
 		if want == "" && len(got) == 0 || len(got) == 1 && got[want] != "" {
 			return
 		}
-		t.Errorf("%s: %s: got %.80v, want %q", name, file, got, want)
+		t.Errorf("%s: %s: got %.80v, want only the ID %q, or nothing if that is empty", name, file, got, want)
 	}
 	check("documents", liveID, o.documents)
 	check("possibly deleted", deletedID, o.deleted)

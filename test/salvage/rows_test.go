@@ -111,7 +111,7 @@ func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 			t.Fatalf("%s: DamagedValues = %+v, want one", name, got.report.DamagedValues)
 		}
 		if v := got.report.DamagedValues[0]; v.ID != wantID || v.Verified || v.Page != firstRun {
-			t.Errorf("%s: got %+v, want %q at page %d", name, v, wantID, firstRun)
+			t.Errorf("%s: got %+v, want the unverified ID %q at page %d", name, v, wantID, firstRun)
 		}
 		if !got.listsDamaged(firstRun) {
 			t.Errorf("%s: page %d is not listed: %+v", name, firstRun, got.report.DamagedPages)

@@ -236,7 +236,7 @@ func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.D
 	intact := got.wantIntactRecovered(t, db, corrupted)
 	got.wantDeletedAbsent(t, db, corrupted)
 	if intact < len(db.Live) && !got.report.HasDamage() { // the destruction of a free page may go unnoticed
-		t.Errorf("seed %d: the report finds no damage", seed)
+		t.Errorf("seed %d: the report finds no damage, although pages of live documents were destroyed", seed)
 	}
 	if t.Failed() {
 		t.Fatalf("seed %d, share %v, %d pages corrupted", seed, share, len(corrupted))

@@ -94,7 +94,7 @@ func wantExtensions(t *testing.T, kind string, rows [][]byte, wantReported strin
 		reasons = append(reasons, d.ID+": "+d.Reason)
 	}
 	if reported := strings.Join(reasons, "\n"); wantReported == "" && reported != "" || !strings.Contains(reported, wantReported) {
-		t.Errorf("the report lists %q, want %q", reported, wantReported)
+		t.Errorf("the report's damaged values are %q, want them to contain %q, or none if that is empty", reported, wantReported)
 	}
 }
 

@@ -99,7 +99,7 @@ func (sim *simulation) describeDivergence(size int) string {
 			firstDump, firstState = dump, currentState
 		}
 		if currentState != firstState && sim.failedLogNode == nil {
-			return fmt.Sprintf("%s is at %s, %s at %s", replicas[0].address, firstState, n.address, currentState)
+			return fmt.Sprintf("the cluster states (Raft index and hash) differ: %s has %s, and %s has %s", replicas[0].address, firstState, n.address, currentState)
 		}
 		if dump != firstDump {
 			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", replicas[0].address, n.address,
@@ -310,7 +310,7 @@ func (sim *simulation) checkIdentities() {
 	for _, name := range sortedKeys(sim.model.identities) {
 		for number, times := range sim.model.identities[name] {
 			if times > 1 {
-				sim.t.Errorf("%s has issued the value %d to %d clients", name, number, times)
+				sim.t.Errorf("the identity %s has issued the value %d to %d clients, want each value issued once", name, number, times)
 			}
 		}
 	}

@@ -419,11 +419,11 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 	}
 	text := fmt.Sprintf("%d %s %s %v", applied.Term, applied.Command.Type(), command, applied.Err)
 	if previous, ok := c.entries[applied.Index]; ok && previous != text {
-		sim.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", applied.Index, text, proc.node.address, previous)
+		sim.t.Errorf("entry %d of the Raft log is\n%s\non %s, want what another node has applied:\n%s", applied.Index, text, proc.node.address, previous)
 	}
 	c.entries[applied.Index] = text
 	if previous, ok := c.tickets[applied.Ticket]; ok && previous != applied.Index {
-		sim.t.Errorf("one %s was applied at entry %d and at %d", applied.Command.Type(), previous, applied.Index)
+		sim.t.Errorf("a single proposal of %s was applied at the Raft indexes %d and %d, want it applied once", applied.Command.Type(), previous, applied.Index)
 	}
 	c.tickets[applied.Ticket] = applied.Index
 	if applied.Err == nil {

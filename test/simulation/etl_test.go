@@ -112,7 +112,7 @@ func (sim *simulation) failETLOwner() {
 	sleep(time.Duration(300_000+sim.rand.IntN(700_000)) * time.Microsecond)
 	var owner *node
 	var term uint64
-	sim.waitUntil("a node holds the task", convergeTimeout, func() string {
+	sim.waitUntil("a node owns the task", convergeTimeout, func() string {
 		for _, n := range sim.nodes {
 			if t, err := n.current().Task(dbName, etlTask); err == nil && t.Task.Holder == n.current().NodeTag() {
 				owner, term = n, t.Task.Term
@@ -127,7 +127,7 @@ func (sim *simulation) failETLOwner() {
 	} else {
 		owner.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
 	}
-	sim.waitUntil("another node loads", 4*loadtest.LateBy, func() string {
+	sim.waitUntil("another node loads a batch into the destination", 4*loadtest.LateBy, func() string {
 		if deliveries := sim.etlDestination.Record().Deliveries; len(deliveries) == 0 || deliveries[len(deliveries)-1].At.Term <= term {
 			return "no node has loaded a batch in a later term"
 		}
@@ -159,7 +159,7 @@ func (sim *simulation) checkETLDestination(proc *process) {
 	sim.waitUntil("the destination has all orders", convergeTimeout, func() string { return sim.describeETLMismatch(proc) })
 	sleep(loadtest.LateBy) // calls that the fault loadtest.Late has delayed must change nothing when they complete
 	if problem, violations := sim.describeETLMismatch(proc), sim.etlDestination.Record().Violations; problem != "" || len(violations) > 0 {
-		sim.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, violations)
+		sim.t.Errorf("after the late commits: mismatch: %s, violations of the load.Destination contract: %q; want neither", problem, violations)
 	}
 }
 
@@ -177,7 +177,7 @@ func (sim *simulation) describeETLMismatch(proc *process) string {
 			}
 			got, _ := changevector.Parse(latest[strings.ToLower(doc.ID)].ChangeVector)
 			if want, _ := changevector.Parse(doc.ChangeVector); changevector.Compare(got, want) != changevector.Equal {
-				return fmt.Errorf("the destination has %s at %q, want %q", doc.ID, got, want)
+				return fmt.Errorf("the destination has %s with the change vector %q, want %q", doc.ID, got, want)
 			}
 			delete(latest, strings.ToLower(doc.ID))
 		}

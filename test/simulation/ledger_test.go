@@ -118,7 +118,7 @@ func (s session) checkAtomic(minLength int) {
 	}
 	for n := 1; n <= s.sim.model.ledgerLength; n++ {
 		if document, value := s.entryParts(n); document != (n <= head) || value != (n <= head) {
-			s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
+			s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t; want both up to the end of the ledger, and neither after it",
 				s.database, head, n, document, value)
 		}
 	}
@@ -176,7 +176,7 @@ func (sim *simulation) restoreLedger(size int) {
 	randomSession().appendToLedger()
 
 	proc := randomSession().proc
-	sim.must("resume the node", proc.Membership().Resume(ctx, "", proc.NodeTag()))
+	sim.must("resume the node, which may have been drained", proc.Membership().Resume(ctx, "", proc.NodeTag()))
 	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, proc.NodeTag()))
 	sim.must("parse the backup task", err)
 	created, err := proc.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
@@ -293,14 +293,14 @@ func (sim *simulation) recoverCluster(size int) {
 	}
 	plan, err := server.RecoverCluster(options, true)
 	sim.must("recover the cluster", err)
-	sim.tracef("%s is recovered at index %d", survivor.address, plan.Index)
+	sim.tracef("%s is recovered at Raft index %d", survivor.address, plan.Index)
 	sim.log.reset()
 	survivor.start()
 
 	s := session{sim, survivor.current(), dbName}
 	for n := 1; n <= loggedLength; n++ {
 		if document, value := s.entryParts(n); !document || !value {
-			sim.reportViolation(partialTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
+			sim.reportViolation(partialTransaction, "of transaction %d, the survivor has: document %t, value %t; want both", n, document, value)
 		}
 	}
 	s.checkGuards(ledgerHead)

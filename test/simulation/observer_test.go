@@ -95,7 +95,7 @@ func (sim *simulation) checkGroups() {
 		}
 		for d := range view.Databases() {
 			if t := &d.Topology; !d.Disabled && (len(t.Members) != t.ReplicationFactor || len(t.Nodes())+len(t.Leaving) != len(t.Members)) {
-				return fmt.Sprintf("%s is %+v", d.Name, *t)
+				return fmt.Sprintf("the group of %s is %+v, want as many members as its replication factor, and no other replicas", d.Name, *t)
 			}
 		}
 		return ""

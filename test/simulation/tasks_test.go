@@ -72,7 +72,7 @@ func (sim *simulation) resumeAndCheckTask(size int, name string) string {
 			_, err = proc.ChangeTask(sim.t.Context(), "", dbName, name, server.TaskChange{Paused: new(false)})
 		}
 		if err != nil || t.State != job.Active || name == "Expiration" && (t.Lag == nil || t.Lag.Items > 0) {
-			return fmt.Sprintf("%s reports %s on %+v with the lag %+v, %v", n.address, t.State, t.Owner, t.Lag, err)
+			return fmt.Sprintf("%s reports the state %s, the owner %+v, the lag %+v and the error %v; want an active task, and for Expiration no lag", n.address, t.State, t.Owner, t.Lag, err)
 		}
 		owners = append(owners, t.Owner.Tag)
 		jobs, _ := proc.Jobs(sim.t.Context(), dbName)

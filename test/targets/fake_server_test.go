@@ -145,7 +145,7 @@ func TestS3_PutFallsBackWithoutConditionalWrites(t *testing.T) {
 	must(t, putBytes(t, target, "a", []byte("content")))
 	must(t, putBytes(t, target, "b", []byte("content")))
 	if refused.Load() != 1 || stored.Load() != 2 {
-		t.Errorf("%d refused and %d stored, want 1 and 2", refused.Load(), stored.Load())
+		t.Errorf("the server refused %d conditional writes and stored %d files, want 1 and 2", refused.Load(), stored.Load())
 	}
 }
 

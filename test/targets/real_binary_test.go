@@ -85,7 +85,7 @@ func (n *node) awaitOperation(databasePath string, response []byte) {
 		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
 	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
-		n.t.Fatalf("%s", response)
+		n.t.Fatalf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
 	}
 }
 
@@ -212,6 +212,6 @@ func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""
 	if response := startNode(t).mustRequest("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
-		t.Errorf("%s", response)
+		t.Errorf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
 	}
 }

@@ -45,7 +45,7 @@ func TestS3_LockedFilesCannotBeRemoved(t *testing.T) {
 		must(t, target.Put(t.Context(), name, objstore.Bytes(b), until))
 		mode, got, err := client.GetObjectRetention(t.Context(), dest.S3.BucketName, dest.S3.RemoteFolderName+"/"+name, "")
 		if must(t, err); *mode != minio.Compliance || got.Before(until) || got.After(until.Add(time.Second)) {
-			t.Errorf("%s is locked as %v until %v, want %v", name, *mode, got, until)
+			t.Errorf("%s is locked in the mode %v until %v, want the compliance mode until %v", name, *mode, got, until)
 		}
 		wantError[*objstore.RefusedError](t, target.Remove(t.Context(), name), "locked until")
 		wantError[*objstore.RefusedError](t, noLockAccess.Remove(t.Context(), name), "when its lock ends")

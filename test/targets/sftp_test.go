@@ -102,7 +102,7 @@ func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
 	dest.SFTP.Password = "hunter2!"
 	wantError[*objstore.RefusedError](t, putBytes(t, openTarget(t, testOptions(), dest), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
 	if attempts.Load() != 2 {
-		t.Errorf("the server got %d passwords, want 2", attempts.Load())
+		t.Errorf("the server got %d passwords, want 2: the right one and the wrong one, once each", attempts.Load())
 	}
 }
 

@@ -36,7 +36,7 @@ func FuzzScanner(f *testing.F) {
 			var wantText string
 			_ = json.Unmarshal(m.Value, &wantText) // stays empty if the value is not a string
 			if rawValues[i] != string(m.Value) || decodedStrings[i] != wantText {
-				t.Errorf("member %d: got %s and %q, want %s", i, rawValues[i], decodedStrings[i], m.Value)
+				t.Errorf("member %d: Value() = %s, Text() = %q, want %s and its decoded string, if it is one", i, rawValues[i], decodedStrings[i], m.Value)
 			}
 		}
 	})

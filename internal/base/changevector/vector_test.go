@@ -195,7 +195,7 @@ func BenchmarkCompare(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if cv.Compare(x, y) != cv.Before {
-			b.Fatal("wrong order")
+			b.Fatal("Compare returned the wrong order, want before")
 		}
 	}
 }

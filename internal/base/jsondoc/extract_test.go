@@ -46,7 +46,7 @@ func TestAppendValue_MatchesParseAtEveryOffsetWidth(t *testing.T) {
 		doc := mustParse(t, `{"before":[1,{"a":2}],"part":`+text+`,"behind":"`+string(bytes.Repeat([]byte("x"), 1<<15))+`"}`)
 		part, _ := doc.Root().Field("part")
 		if got := p.AppendValue(nil, part); !bytes.Equal(got, mustParse(t, text)) {
-			t.Errorf("%.20s... of %d bytes differs from the parsed document", text, len(text))
+			t.Errorf("AppendValue of %.20s... (%d bytes) differs from Parse of the same text, want equal bytes", text, len(text))
 		}
 	}
 }

@@ -112,7 +112,7 @@ func wantNode(t rapid.TB, v jsondoc.Value, want node) {
 	switch want.kind {
 	case jsondoc.Bool:
 		if b, ok := v.Bool(); !ok || fmt.Sprint(b) != want.scalar {
-			t.Fatalf("got %v, %v, want %s", b, ok, want.scalar)
+			t.Fatalf("Bool() = %v, %v, want %s and ok", b, ok, want.scalar)
 		}
 	case jsondoc.Number:
 		wantNumber(t, v, want.scalar)

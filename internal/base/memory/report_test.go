@@ -59,7 +59,7 @@ func TestReport_AddsUpMappings(t *testing.T) {
 	}
 	other := memory.ParseReport(strings.ReplaceAll(sampleSmaps, "/data/", "/database/"), "/data")
 	if other.DataMappedBytes != 0 {
-		t.Errorf("counted a directory that only shares a name prefix: %+v", other)
+		t.Errorf("report = %+v, want no data files, because /database is not under /data", other)
 	}
 }
 

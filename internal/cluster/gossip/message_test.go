@@ -31,7 +31,7 @@ func TestDecodeMessage_RejectsMalformedInput(t *testing.T) {
 	newerFormat := bytes.Clone(encoded)
 	newerFormat[0] = messageVersion + 1
 	if _, err := decodeMessage(newerFormat); err == nil {
-		t.Error("a message of a later version was accepted")
+		t.Error("a message in a newer format was accepted, want an error")
 	}
 	if _, err := decodeMessage(append(encoded, 0)); err == nil {
 		t.Error("a message with trailing bytes was accepted")

@@ -304,7 +304,7 @@ func (s *sim) checkAges() {
 		}
 		for i, other := range s.nodes {
 			if off := publishedAt[other.id].Sub(other.lastRound); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
-				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.lastRound), off)
+				s.t.Errorf("node %d published %v ago, and its reported time is off by %v; want -12 to +4 rounds, or -2 to +4 if it is down", i, s.now.Sub(other.lastRound), off)
 				return
 			}
 		}

@@ -123,7 +123,7 @@ func (c *testCluster) decide() {
 	}
 	if changes := observer.Decide(c.detector.View(c.state, reports), c.options); len(changes) > 0 {
 		if result := c.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
-			c.t.Fatalf("%+v on %s: %s", changes, c.formatGroup(), result.Outcomes[0].Reason)
+			c.t.Fatalf("changes %+v to group %s had no effect (%s), want them applied", changes, c.formatGroup(), result.Outcomes[0].Reason)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func TestDecide_ReactsToFailureScenarios(t *testing.T) {
 	check("a tie goes to the old replica", "ABC", "BC", replacementStarted+"start B; 6s C +A ~B; current A; current B; 1s CB -A")
 	check("indexes delay the promotion", "ABC", "BC", replacementStarted+"filled A; 1m C +A ~B; current A; 1s CA -B")
 	check("an operator promotes both", "ABC", "BC", replacementStarted+"start B; 6s C +A ~B; promote A; promote B; 1s CB -A")
-	check("an operator's replica is no replacement", "ABCD", "BC", replacementStarted+"add D; current D; 1s CD +A ~B; current A; 1s CDA -B")
+	check("a replica that an operator adds does not end the replacement", "ABCD", "BC", replacementStarted+"add D; current D; 1s CD +A ~B; current A; 1s CDA -B")
 	check("a replacement is lost", "ABCD", "BC", replacementStarted+"stop A; 16m C +D ~B -A")
 	check("no replacement without dynamic distribution", "ABC", "BC", "static; stop B; 16m C ~B")
 	check("no replacement on an away node", "ABC", "BC", "stop A; stop B; 16m C ~B; start A; 6s C +A ~B")
@@ -250,8 +250,8 @@ func TestDecide_ReactsToFailureScenarios(t *testing.T) {
 	check("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
 	check("a new leader waits, and keeps counting the downtime", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
 	check("a new leader promotes at once", "ABC", "C", "add A; elect; current A; 1s CA")
-	check("suspended", "ABC", "BC", "suspend; stop B; 2m BC; resume; 1s C ~B")
-	check("disabled", "ABC", "BC", "disable; stop B; 2m BC")
+	check("a suspended observer changes nothing", "ABC", "BC", "suspend; stop B; 2m BC; resume; 1s C ~B")
+	check("the group of a disabled database does not change", "ABC", "BC", "disable; stop B; 2m BC")
 }
 
 // Under random failures the group stays consistent. Once all nodes are healthy, it has as many
@@ -280,10 +280,10 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 				all := slices.Concat(g.Nodes(), c.state.DeletingNodes("db"))
 				if slices.Sort(all); len(g.Members) == 0 || len(slices.Compact(slices.Clone(all))) != len(all) || g.ReplicationFactor != len(members) ||
 					len(g.Nodes()) != len(members)+len(g.Replacements) || len(g.Demotions) != len(g.Rehabs) {
-					t.Fatalf("the group is inconsistent: %+v", g)
+					t.Fatalf("group = %+v; want at least one member, no node listed twice, the original replication factor, one extra replica per replacement, and one demotion per rehab", g)
 				}
 				if !bytes.Equal(state.AppendState(nil, before), stored) {
-					t.Fatal("an earlier State has changed")
+					t.Fatal("an earlier State was modified, want it immutable")
 				}
 			}
 			for _, n := range c.nodes {

@@ -113,7 +113,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	accepted := 0
 	for i := 0; !leader.log.HasBlockedProposal(); i++ {
 		if i == 10 {
-			t.Fatal("the leader accepted all proposals")
+			t.Fatal("the leader accepted 10 proposals, want one to be blocked by UncommittedBytesMax")
 		}
 		data := append(make([]byte, 400), fmt.Sprint(i)...)
 		leader.log.Propose(&raft.Proposal{Data: data, OnAccepted: func(_ uint64, err error) {
@@ -132,7 +132,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 		s.deliverAll()
 	}
 	if leader.log.HasBlockedProposal() || accepted != before+1 || len(leader.machine.Values) != accepted {
-		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
+		t.Errorf("%d accepted during the partition, %d in the end, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
 	}
 }
 

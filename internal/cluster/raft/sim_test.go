@@ -578,6 +578,6 @@ func TestLog_StaysConsistentUnderFaults(t *testing.T) {
 		})
 	}
 	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.sparesVoting == 0 || seen.sparesRemoved == 0 || seen.diskFullRejections == 0 {
-		t.Errorf("some event never happened: %+v", seen)
+		t.Errorf("coverage = %+v, want every count above 0", seen)
 	}
 }

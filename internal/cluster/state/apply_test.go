@@ -50,7 +50,7 @@ func (f *fixture) applyWithRequestID(requestID string, cmd state.Command) state.
 		Index: f.state.Index + 1, Term: 2, Command: cmd, RequestID: requestID, At: noon,
 	})
 	if got := string(state.AppendState(nil, f.state)); got != before {
-		f.t.Fatalf("%#v changed the State it was applied to:\n%s\n%s", cmd, before, got)
+		f.t.Fatalf("%#v modified the State that it was applied to:\nbefore: %s\nafter: %s", cmd, before, got)
 	}
 	f.state = next
 	return r
@@ -154,7 +154,7 @@ func TestApply_CreateDatabaseRejectsInvalidInput(t *testing.T) {
 		t.Errorf("databases after the rejected commands = %q, want only Shop", got)
 	}
 	if fx.state.Index < 10 {
-		t.Errorf("index = %d, want at least 10: rejected commands must advance it", fx.state.Index)
+		t.Errorf("log index = %d, want at least 10: rejected commands must advance it", fx.state.Index)
 	}
 }
 
@@ -270,7 +270,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 		t.Errorf("outcomes = %v, %v, want %v", formatOutcomes(r), r.Err, want)
 	}
 	if got := fx.databaseNames(); got != "a* b c" {
-		t.Errorf("databases = %q, want a marked as being deleted", got)
+		t.Errorf("databases = %q, want a* b c, where * marks a database that is being deleted", got)
 	}
 	if _, ok := fx.state.Database("a"); ok {
 		t.Error("a database being deleted is still found")
@@ -520,7 +520,7 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 		t.Errorf("first result %+v, retried result %+v, want equal results without an error", first, retried)
 	}
 	if fx.state.Index != 3 {
-		t.Errorf("index = %d, want 3", fx.state.Index)
+		t.Errorf("log index = %d, want 3: the retry must advance it too", fx.state.Index)
 	}
 	// A rejected request is not remembered: it had no effect, and may succeed later.
 	missing := state.SetLockMode{Names: []string{"b"}, Mode: state.Unlock}
@@ -561,7 +561,7 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 		t.Error("the oldest request is still remembered beyond the limit")
 	}
 	if r := apply(requestsMax); r.Index != latest.Index-2 {
-		t.Errorf("the newest request was forgotten: index %d", r.Index)
+		t.Errorf("the retry of the newest request returned log index %d, want the index of its first attempt", r.Index)
 	}
 }
 

@@ -34,7 +34,7 @@ func (f *fixture) formatBackups(database string) string {
 		list = append(list, b.Name+"@"+decoded.TaskOwner(d, d.Task(b.Task())).Tag)
 	}
 	if len(d.Tasks) != len(list) {
-		f.t.Errorf("%d tasks for %d schedules", len(d.Tasks), len(list))
+		f.t.Errorf("%d tasks for %d schedules, want one task per schedule", len(d.Tasks), len(list))
 	}
 	return strings.Join(list, "; ")
 }

@@ -54,7 +54,7 @@ func (f *fixture) wantOngoing(database, want string) {
 		list = append(list, c.Type+":"+c.Name)
 	}
 	if got := strings.Join(list, "; "); got != want || len(d.Tasks) != len(d.Ongoing) {
-		f.t.Errorf("%s has %q and %d tasks, want %q", database, got, len(d.Tasks), want)
+		f.t.Errorf("database %s has %q and %d Task entries, want %q and one Task entry per ongoing task", database, got, len(d.Tasks), want)
 	}
 }
 

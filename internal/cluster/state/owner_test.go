@@ -53,10 +53,10 @@ func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
 		if before == "B" {
 			moved[after]++
 		} else if after != before {
-			t.Fatalf("work with key %d moved from %s to %s", key, before, after)
+			t.Fatalf("work with key %d should have stayed, but moved from %s to %s", key, before, after)
 		}
 		if afterDemotion := withBAway.Owner(demoted, w).Tag; afterDemotion != after {
-			t.Fatalf("work with key %d moved from %s to %s when B went to rehab", key, after, afterDemotion)
+			t.Fatalf("work with key %d should have stayed, but moved from %s to %s when B went to rehab", key, after, afterDemotion)
 		}
 	}
 	if len(moved) != 2 || min(moved["A"], moved["C"]) < 1500 {

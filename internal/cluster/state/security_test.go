@@ -34,7 +34,7 @@ func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := earlier.Security("token").Records; len(got) != 1 || string(got["a"].Value) != "1" {
-		t.Errorf("the earlier state has changed: %v", got)
+		t.Errorf("tokens of the earlier State = %v, want only a with the value 1, unmodified", got)
 	}
 	stored := state.AppendState(nil, s)
 	decoded, err := state.DecodeState(stored)

@@ -69,7 +69,7 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 	wantErrorType[*state.SubscriptionMissingError](t, fx.apply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id}))
 	wantErrorType[*state.SubscriptionMissingError](t, fx.apply(state.ChangeTask{Name: "db", DatabaseID: id1, Task: def.Task(), Paused: new(true)}))
 	if fx.trySave(claimed, "late") || fx.tryClaim(state.Task{TaskName: def.Task()}) || len(fx.database("db").Tasks) > 0 {
-		t.Errorf("a deleted subscription has a task: %+v", fx.database("db").Tasks)
+		t.Errorf("tasks after the deletion = %+v, want none, and a late save and a late claim rejected", fx.database("db").Tasks)
 	}
 
 	fx.mustApply(createSubscriptionCmd(def.Name, ""))
@@ -96,11 +96,11 @@ func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 
 	update(first, func(c *state.UpdateSubscription) { c.Assign = &state.Assignment{Mentor: "A"} })
 	if def, task := fx.subscription("a"); def != first || task.Mentor != "A" {
-		t.Errorf("after a change of only the task: %+v and %+v, want the same definition and mentor A", def, task)
+		t.Errorf("after a change of only the task: %+v and %+v, want the same definition and the preferred node A", def, task)
 	}
 	update(first, func(c *state.UpdateSubscription) { c.Subscription.Query = "from Users" })
 	if !fx.trySave(claimed, "far") {
-		t.Error("a new query has ended the term")
+		t.Error("the holder's save was rejected after a change of the query, want the task's term to continue")
 	}
 	wantErrorType[*state.SubscriptionConflictError](t, update(first, func(*state.UpdateSubscription) {}))
 
@@ -112,7 +112,7 @@ func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 	renamed, task := fx.subscription("z")
 	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" ||
 		fx.trySave(claimed, "late") || len(fx.database("db").Tasks) != 2 {
-		t.Errorf("after a rename: %+v and %+v, want the same ID, progress and mentor, and no holder", renamed, task)
+		t.Errorf("after a rename: %+v and %+v, want the same ID, progress and preferred node, no holder, a late save rejected, and two tasks in all", renamed, task)
 	}
 	index := update(renamed, func(c *state.UpdateSubscription) { c.Restart = []byte("again") }).Index
 	if def, task := fx.subscription("z"); def.Etag != index || task.Term != index || string(task.Progress) != "again" {
@@ -184,10 +184,10 @@ func TestState_OnlyProgressSince(t *testing.T) {
 	fx.trySave(task, "1")
 	fx.trySave(task, "2")
 	if !fx.state.OnlyProgressSince(claimed) || fx.state.OnlyProgressSince(claimed-1) || fx.state.WithIndex(fx.state.Index+1).OnlyProgressSince(claimed) {
-		t.Error("saves are not distinguished from other entries")
+		t.Error("want OnlyProgressSince to be true across two saves, and false across the claim and after WithIndex")
 	}
 	fx.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})
 	if fx.state.OnlyProgressSince(claimed) {
-		t.Error("a release counts as progress")
+		t.Error("OnlyProgressSince = true after a save that released the task, want false")
 	}
 }

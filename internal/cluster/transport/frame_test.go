@@ -48,7 +48,7 @@ func FuzzReadMessage(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		kind, body, err := readMessage(bytes.NewReader(data), nil, 1<<20)
 		if cap(body) > len(data)+2*frameBodyMax {
-			t.Errorf("%d bytes of input took %d of memory", len(data), cap(body))
+			t.Errorf("%d bytes of input took %d bytes of memory, want at most two frames more than the input", len(data), cap(body))
 		}
 		if err != nil {
 			return

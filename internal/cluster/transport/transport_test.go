@@ -177,7 +177,7 @@ func TestDial_EchoesMessagesOfAnySize(t *testing.T) {
 		go func() { sent <- c.Send(7, body) }()
 		kind, echoed, err := c.Receive()
 		if err != nil || kind != 7 || !bytes.Equal(echoed, body) {
-			t.Fatalf("%d bytes came back as %d of kind %d: %v", size, len(echoed), kind, err)
+			t.Fatalf("%d bytes came back as %d bytes of kind %d (error: %v), want the same bytes with kind 7", size, len(echoed), kind, err)
 		}
 		if err := <-sent; err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ type Entry struct {
 
 // AppendHeader appends the file header.
 func AppendHeader(dst []byte, h Header) []byte {
-	invariant.Assert(len(h.DatabaseID) == DatabaseIDBytes, "database id of %d bytes", len(h.DatabaseID))
+	invariant.Assert(len(h.DatabaseID) == DatabaseIDBytes, "database ID of %d bytes, want DatabaseIDBytes", len(h.DatabaseID))
 	base := len(dst)
 	dst = append(dst, make([]byte, HeaderBytes)...)
 	header := dst[base:]

@@ -35,7 +35,7 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 // that index. Every chunk except the last must be ChunkBytes long. It returns an *UploadError if n
 // is not an active upload.
 func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, index int, content []byte) error {
-	invariant.Assert(len(content) > 0 && len(content) <= ChunkBytes && index >= 0, "chunk %d of %d bytes", index, len(content))
+	invariant.Assert(len(content) > 0 && len(content) <= ChunkBytes && index >= 0, "chunk %d has %d bytes, want a non-negative index and 1 to ChunkBytes bytes", index, len(content))
 	if err := s.checkUpload(tx, n); err != nil {
 		return err
 	}

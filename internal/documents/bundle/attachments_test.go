@@ -112,7 +112,7 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 		f.update(func(tx *storage.WriteTx) error {
 			before := tx.Changes()
 			if err := fn(tx); err == nil || fault.Of(err) != kind || tx.Changes() != before {
-				t.Errorf("%s: got %v of kind %v and %d changes, want the given kind of error and no changes", name, err, fault.Of(err), tx.Changes()-before)
+				t.Errorf("%s: got %v of kind %v and %d changes, want an error of the fault.Kind listed for this case, and 0 changes", name, err, fault.Of(err), tx.Changes()-before)
 			}
 			return nil
 		})

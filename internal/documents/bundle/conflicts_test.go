@@ -137,10 +137,10 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 							conflicts++
 							wantConflictSeenAsChange(t, m.store, tx, id, want)
 							if !slices.Equal(got, want) || !inConflict || conflictErr.ID != id {
-								t.Fatalf("%s has versions %v, want %v; %v", id, got, want, err)
+								t.Fatalf("%s has versions %v, want %v; Get returned %v, want an *InConflictError with that ID", id, got, want, err)
 							}
 						case err != nil || ok == deleted[id] || ok && d.ChangeVector != want[0] || got != nil:
-							t.Fatalf("%s is %+v, %v, with versions %v, want %v", id, d, err, got, want)
+							t.Fatalf("Get(%s) = %+v, %v, with conflicting versions %v; want no conflict, and the change vector %v unless the model has a tombstone", id, d, err, got, want)
 						case ok:
 							documents++
 						}
@@ -248,7 +248,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 		}
 		d, err := m.store.Put(tx, docstore.Put{ID: "a", Data: body})
 		if want := `["likes"]`; string(d.Extensions.Counters) != want || d.Flags&docstore.HasRevisions == 0 {
-			t.Errorf("got counters %s and flags %s, want %s, and revisions", d.Extensions.Counters, d.Flags, want)
+			t.Errorf("got counters %s and flags %s, want %s and the flag HasRevisions", d.Extensions.Counters, d.Flags, want)
 		}
 		return err
 	})

@@ -134,7 +134,7 @@ func (m *counterModel) change(t *rapid.T) {
 		applyToModel(counters, op)
 		value, ok := counters[op.Name]
 		if out := result.Outcomes[i]; out.Exists != ok || ok && out.Total != value {
-			t.Fatalf("%+v: got %+v, want %v %v", op, out, value, ok)
+			t.Fatalf("%+v: got outcome %+v, want Total %v and Exists %v", op, out, value, ok)
 		}
 	}
 	namesChanged := !slices.Equal(slices.Sorted(maps.Keys(old)), slices.Sorted(maps.Keys(counters)))
@@ -166,7 +166,7 @@ func wantEvents(t *rapid.T, events []changes.Change, old, current map[string]int
 	for _, c := range events {
 		if c, ok := c.(changes.Counter); ok {
 			if _, duplicate := got[c.Name]; duplicate || c.Value != current[c.Name] {
-				t.Fatalf("got event %+v, but the value is %d", c, current[c.Name])
+				t.Fatalf("got event %+v, want a single event for this counter, with the value %d", c, current[c.Name])
 			}
 			got[c.Name] = c.Type
 		}

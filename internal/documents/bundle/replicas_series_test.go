@@ -319,7 +319,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 			ranges := r.store.SeriesStats(tx).DeletedRanges
 			has, err := r.store.HasPurgeable(tx, bundle.PurgeLimitsAt(100))
 			if groups := r.store.CounterGroups(tx); int(groups) != want || int(ranges) != want || has != (want > 0 && !r.grouped) || err != nil {
-				t.Errorf("%d groups of counters, %d deleted ranges, HasPurgeable = %v, %v; want %d of each", groups, ranges, has, err, want)
+				t.Errorf("%d groups of counters, %d deleted ranges, HasPurgeable = %v, %v; want %d of each, and true only if they exist and the replica is not grouped", groups, ranges, has, err, want)
 			}
 		})
 	}

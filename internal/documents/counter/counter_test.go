@@ -40,7 +40,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				model[d][n] += v
 				out := r.mustDo(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.lastEtag {
-					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
+					t.Fatalf("document %q, counter %q: got outcome %+v; want Existed as in the model, and the model's total with the last etag (increment), or !Exists and Changed == Existed (delete)", d, n, out)
 				}
 				// Readers of the change feed find a change by the etag of its group, so the stored
 				// group must have the etag of this write.
@@ -62,7 +62,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				d, n := documentGen.Draw(t, "document"), nameGen.Draw(t, "name")
 				_, existed := model[d][n]
 				if out := r.mustDo(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
-					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
+					t.Fatalf("document %q, counter %q: got outcome %+v; want Existed as in the model, and the model's total with the last etag (increment), or !Exists and Changed == Existed (delete)", d, n, out)
 				}
 				delete(model[d], n)
 			},

@@ -131,10 +131,10 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 	wantProblem("an etag from the future", "etag 99 was never given", setField(2, binary.BigEndian.AppendUint64(nil, 99)))
 	wantProblem("no etag", "etag 0 was never given", setField(2, make([]byte, 8)))
 	wantProblem("an invalid change vector", "its change vector is none", setField(3, []byte("x")))
-	wantProblem("a short time", "have 8 and 7 bytes", setField(4, make([]byte, 7)))
+	wantProblem("a time field that is too short", "have 8 and 7 bytes", setField(4, make([]byte, 7)))
 	wantProblem("short flags", "flags and lists of 3 bytes", setField(5, make([]byte, 3)))
-	wantProblem("a flag without its list", "flags and lists of 4 bytes", setField(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
-	wantProblem("a list without its flag", "flags and lists of 7 bytes", setField(5, []byte("\x00\x00\x00\x00\x02[]")))
+	wantProblem("an extension flag without its list", "flags and lists of 4 bytes", setField(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
+	wantProblem("an extension list without its flag", "flags and lists of 7 bytes", setField(5, []byte("\x00\x00\x00\x00\x02[]")))
 	wantProblem("a collection that does not match its key", "the key of its collection", setField(7, []byte("People")))
 	wantProblem("an invalid body", `document "Users/1"`, setField(8, []byte("{}")))
 	wantProblem("a body that is larger than the collection record says", "record says", setField(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
@@ -152,7 +152,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 	wantProblem("a damaged record of a collection", "unknown version or too short", treePut("collections", "users", "\x01short"))
 	wantProblem("a count below zero", "below zero", treePut("collections", "users", "\x01"+strings.Repeat("\xff", 32)+"Users"))
 	wantProblem("a damaged state", "unknown version or too short", treePut("docstore", "state", "\x02"+strings.Repeat("\x00", 20)))
-	wantProblem("an index that lacks a row", "the row's entry is missing", func(tx *storage.WriteTx) error {
+	wantProblem("a row that is missing from the table's etag index", "the row's entry is missing", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("documents.etag", 8)
 		if err == nil {
 			_, err = tree.Delete(1)

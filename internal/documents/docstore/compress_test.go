@@ -237,7 +237,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	recovered := o.measureRatio()
 	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", initial, drifted, recovered)
 	if initial < 2 || drifted > 0.7*initial || recovered < 0.85*initial {
-		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", initial, drifted, recovered)
+		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, then at most 0.7 times the initial ratio, then at least 0.85 times", initial, drifted, recovered)
 	}
 	o.Reopen(t)
 	o.newStore(2)

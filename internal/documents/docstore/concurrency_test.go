@@ -33,7 +33,7 @@ func TestStore_ReadsConcurrentlyWithWriter(t *testing.T) {
 						}
 						n++
 						if got, ok, err := f.store.Get(tx, d.ID); err != nil || !ok || got.Etag != d.Etag {
-							return fmt.Errorf("get %q: %+v, %v, %w", d.ID, got, ok, err)
+							return fmt.Errorf("lookup of %q = %+v, %v, %w; want the document that Newest listed, with the same etag", d.ID, got, ok, err)
 						}
 					}
 					stats, err := f.store.Stats(tx)

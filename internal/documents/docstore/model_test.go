@@ -320,7 +320,7 @@ func (m *storeMachine) checkCounts(t *rapid.T, tx storage.Tx) {
 			lastEtag = all[0].Etag
 		}
 		if count, last, err := m.store.CollectionState(tx, strings.ToUpper(c.Name)); err != nil || count != int64(documents) || last != lastEtag {
-			t.Fatalf("state of %q: got %d, %d, %v, want %d, %d", c.Name, count, last, err, documents, lastEtag)
+			t.Fatalf("CollectionState(%q) = %d documents, last etag %d, %v, want %d documents, last etag %d", c.Name, count, last, err, documents, lastEtag)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	purge(3, 9)
 	f.MustView(t, func(tx storage.Tx) {
 		if changed, err := f.store.ChangeFeed().CollectionChanged(tx, "A", 4); !changed || err != nil {
-			t.Errorf("CollectionChanged missed a purged departure: %v", err)
+			t.Errorf("CollectionChanged of A since etag 4 is false or failed (error %v), want true, because a later departure was purged", err)
 		}
 	})
 }

@@ -108,7 +108,7 @@ func TestNext_CollectsBadItems(t *testing.T) {
 		report := r.Report()
 		if err != nil || len(got) != wantGood || len(report.Errors) != wantBad || report.Bad != int64(wantBad) ||
 			report.Read[dump.Documents] != int64(wantGood) {
-			t.Errorf("%s: got %d valid items, error %v and report %+v, want no error and the expected counts of valid and bad items", file, len(got), err, report)
+			t.Errorf("%s: got %d valid items, error %v and report %+v, want no error, wantGood items returned and counted in Read, and wantBad items in both Bad and Errors", file, len(got), err, report)
 		}
 		if r.Mark().Items != int64(wantGood+wantBad) {
 			t.Errorf("%s: Mark() = %s, want it to count both valid and bad items", file, r.Mark())

@@ -355,7 +355,7 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	for size, wantChunks := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
 		if c := readFromMark(strings.NewReader(file), autoDetect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(wantChunks) {
-			t.Errorf("%d bytes: got %d chunks and error %v, want one chunk per started ChunkBytes, at least one, and no error", size, c.report.Read[dump.Attachments], c.err)
+			t.Errorf("%d bytes: got %d chunks and error %v, want the size divided by ChunkBytes and rounded up, at least 1, and no error", size, c.report.Read[dump.Attachments], c.err)
 		}
 	}
 	file := ravenDump("content")

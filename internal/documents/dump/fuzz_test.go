@@ -108,7 +108,7 @@ func FuzzDump(f *testing.F) {
 			return
 		}
 		if err == nil && !json.Valid(file) && r.Report().Bad == 0 && r.Report().UnknownCount == 0 {
-			t.Fatalf("read %d items from invalid JSON", len(got))
+			t.Fatalf("read %d items from invalid JSON without any report, want an error, a bad item or an unknown member", len(got))
 		}
 		var members map[string]json.RawMessage
 		var want []json.RawMessage

@@ -96,7 +96,7 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 		unknown = append(unknown, u.Name)
 	}
 	if report.BuildVersion != 60002 || report.UnknownCount != 4 || !cmp.Equal(unknown, []string{"New", "Compressed", "n", "s"}) {
-		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
+		t.Errorf("Report() = %+v, want the report that the comment of this test describes", report)
 	}
 	if at := report.Unknown[0].At; file[at.Off:at.Off+5] != `"New"` || at.Line != 1 || at.Col != at.Off+1 {
 		t.Errorf("the member New is reported at %s, want the position of its name", at)
@@ -118,7 +118,7 @@ func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	}
 	report := r.Report()
 	if report.Skipped[dump.Documents] != 2 || report.Skipped[dump.DatabaseRecord] != 1 || report.Read[dump.Indexes] != 1 || report.Bad != 0 {
-		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
+		t.Errorf("Report() = %+v, want the report that the comment of this test describes", report)
 	}
 }
 

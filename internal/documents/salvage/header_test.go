@@ -45,7 +45,7 @@ func TestHeader_MatchesStorageEngine(t *testing.T) {
 		h = other
 	}
 	if problem != "" || h.Tx != lastTx || h.NextPage == 0 || h.Env == [16]byte{} {
-		t.Errorf("got %+v, %q, want transaction %d", h, problem, lastTx)
+		t.Errorf("decoded %+v with problem %q, want no problem, transaction %d, and non-zero NextPage and Env", h, problem, lastTx)
 	}
 }
 

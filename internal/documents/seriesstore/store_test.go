@@ -138,7 +138,7 @@ func TestCheck_DetectsInconsistencies(t *testing.T) {
 		}
 		s.update(damage)
 		if got := strings.Join(s.checkProblems(), "\n"); !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("Check reported %q, want a problem that contains %q", got, want)
 		}
 	}
 	corruptRecord := func(change func(value []byte) []byte) func(tx *storage.WriteTx) error {

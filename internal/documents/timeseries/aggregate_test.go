@@ -171,7 +171,7 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 			}
 			bucketEntries := entriesByBucket[bucketKey{b.From, b.Key}]
 			if b.To != b.From+3600*second || b.Entries != len(bucketEntries) || n > 0 && b.From <= prev.From && b.Key <= prev.Key {
-				t.Fatalf("bucket %+v after %+v, want %d entries", b, prev, len(bucketEntries))
+				t.Fatalf("bucket %+v after %+v, want one hour with %d entries, and a later time or greater key than the previous bucket", b, prev, len(bucketEntries))
 			}
 			for column, count := range b.Counts {
 				var got []float64
@@ -180,7 +180,7 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 				}
 				want := naiveMeasures(bucketEntries, column, q.Scale)
 				if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 1e-9)); diff != "" || float64(count) != want[6] {
-					t.Fatalf("column %d (-want +got):\n%s", column, diff)
+					t.Fatalf("column %d: want the naive results, and Counts equal to the Count measure; results (-want +got):\n%s", column, diff)
 				}
 			}
 			n, prev = n+1, b
@@ -278,7 +278,7 @@ func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 			last = err
 		}
 		if last == nil || fault.Of(last) != want {
-			t.Errorf("Aggregate(%+v) returned %v, want an error of the expected kind", q, last)
+			t.Errorf("Aggregate(%+v) returned %v, want kind fault.Invalid, or fault.TooLarge for the one-second frames", q, last)
 		}
 	}
 	for _, m := range allMeasures[7:] {

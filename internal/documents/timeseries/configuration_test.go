@@ -87,7 +87,7 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 			return
 		}
 		if err == nil || !strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid && fault.Of(err) != fault.TooLarge {
-			t.Errorf("got  %v\nwant %s", err, want)
+			t.Errorf("Normalize() = %v\nwant an error of kind Invalid or TooLarge that contains: %s", err, want)
 		}
 	}
 	noRawPolicy, unlimited := timeseries.TimeValue{}, timeseries.Unlimited()
@@ -169,7 +169,7 @@ func TestConfiguration_ReplacesValueNamesOnlyWithUpdate(t *testing.T) {
 		t.Error(diff)
 	}
 	if c.NameValues("A", "b", make([]string, 33), false) == nil || c.NameValues("A", "c", []string{""}, false) == nil {
-		t.Error("accepted invalid value names")
+		t.Error("NameValues() accepted 33 names or an empty name, want an error for each")
 	}
 }
 
@@ -198,7 +198,7 @@ func TestTimeValue_Before(t *testing.T) {
 	wantBefore := func(v timeseries.TimeValue, from, want string) {
 		t.Helper()
 		if got := v.Before(parseInstant(t, from)); got != parseInstant(t, want) {
-			t.Errorf("%s before %s = %s, which is not the expected time", v, from, got)
+			t.Errorf("%s before %s = %s, want the time in the last argument of wantBefore", v, from, got)
 		}
 	}
 	wantBefore(seconds(90), "2024-01-01T00:01:00", "2023-12-31T23:59:30")
@@ -227,7 +227,7 @@ func TestInterval_RoundTripsJSONAndUnitParsesNames(t *testing.T) {
 		encoded, err := json.Marshal(i)
 		must(t, err)
 		if time.Duration(i) != want || string(encoded) != text {
-			t.Errorf("%s is decoded as %v and encoded as %s, want the expected duration and the same text", text, time.Duration(i), encoded)
+			t.Errorf("%s is decoded as %v and encoded as %s, want the duration passed to wantRoundTrip, and the same text", text, time.Duration(i), encoded)
 		}
 	}
 	wantRoundTrip(`null`, 0)
@@ -250,7 +250,7 @@ func TestFrame_FollowsTheCalendar(t *testing.T) {
 		t.Helper()
 		got := frame.Start(parseInstant(t, moment))
 		if got != parseInstant(t, start) || frame.Next(got) != parseInstant(t, next) {
-			t.Errorf("%+v: %s is in the frame from %s to %s, want the calendar's bounds", frame, moment, got, frame.Next(got))
+			t.Errorf("%+v: %s is in the frame from %s to %s, want the two bounds passed to wantFrame", frame, moment, got, frame.Next(got))
 		}
 	}
 	wantFrame(seconds(3600).Frame(), "2024-05-06T07:08:09.123", "2024-05-06T07:00:00", "2024-05-06T08:00:00")
@@ -268,7 +268,7 @@ func TestName_ValidatesAndClassifiesNames(t *testing.T) {
 		strings.Repeat("n", 513): fault.TooLarge,
 	} {
 		if err := timeseries.CheckName(name); err == nil || fault.Of(err) != want {
-			t.Errorf("CheckName(%.20q) = %v, want an error of the expected kind", name, err)
+			t.Errorf("CheckName(%.20q) = %v, want kind TooLarge for a name that is too long, and otherwise Invalid", name, err)
 		}
 	}
 	for _, name := range []string{"HR", "B P", "Gas m³", "INC:Likes", strings.Repeat("n", 512)} {

@@ -56,7 +56,7 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 		wantEntries(t, viaMergeIncoming.allEntries(t), viaMergeSegment.allEntries(t))
 	})
 	if singleSegmentWrites == 0 {
-		t.Error("no segment was stored without re-encoding, so the test does not cover that path")
+		t.Error("no call of MergeIncoming wrote exactly one segment, so the test cannot have covered storing a segment unchanged")
 	}
 }
 

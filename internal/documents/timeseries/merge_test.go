@@ -242,11 +242,11 @@ func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[str
 			}
 		}
 		if !slices.Equal(s.Values, total) || s.Tag != "TC:INC" {
-			t.Fatalf("at %v: %v %q, want %v", s.At, s.Values, s.Tag, total)
+			t.Fatalf("at %v: got the sum %v with the tag %q, want %v with the tag TC:INC", s.At, s.Values, s.Tag, total)
 		}
 	}
 	if st, err := v.Stats(); err != nil || st.Entries != len(want) || n != len(want) {
-		t.Fatalf("%d sums, stats %+v, want %d: %v", n, st, len(want), err)
+		t.Fatalf("Sums() yielded %d sums and Stats() = %+v, want %d entries from both (error: %v)", n, st, len(want), err)
 	}
 	last, ok, err := v.Last()
 	if err != nil || !ok || last.At != slices.Max(slices.Collect(func(yield func(timeseries.Instant) bool) {

@@ -185,10 +185,10 @@ func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 		t.Helper()
 		got, ok := c.Rule(series)
 		if diff := cmp.Diff(want, got); diff != "" || ok != (want != timeseries.Rule{}) {
-			t.Errorf("rule of %s, %v (-want +got):\n%s", series, ok, diff)
+			t.Errorf("Rule(%s): ok = %v, want true unless the expected rule is zero; rule (-want +got):\n%s", series, ok, diff)
 		}
 		if ok && got.Cutoff(parseInstant(t, now)) != parseInstant(t, cutoff) {
-			t.Errorf("rule for %s: Cutoff() = %s, which is not the expected time", series, got.Cutoff(parseInstant(t, now)))
+			t.Errorf("rule for %s: Cutoff() = %s, want the time in the last argument of wantRule", series, got.Cutoff(parseInstant(t, now)))
 		}
 	}
 	rawToMinute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}

@@ -203,7 +203,7 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 		}
 		data := b.AppendTo(nil)
 		if len(data) != b.SizeBytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
-			t.Errorf("%d columns: the segment has %d bytes, want Builder.Bytes() and just below SegmentBytesMax", columns, len(data))
+			t.Errorf("%d columns: the segment has %d bytes, want Builder.SizeBytes(), and at most 12 bytes per column below SegmentBytesMax", columns, len(data))
 		}
 		wantEntries(t, readSegment(t, data), want)
 	}

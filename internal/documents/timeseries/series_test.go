@@ -141,7 +141,7 @@ func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 	n := rapid.IntRange(1, 40).Draw(t, "last")
 	at, ok, err := s.StartOfLastN(n)
 	if err != nil || ok != (len(all) > 0) || ok && at != all[max(0, len(all)-n)].At {
-		t.Fatalf("StartOfLastN(%d) = %v, %v, %v, which differs from the model", n, at, ok, err)
+		t.Fatalf("StartOfLastN(%d) = %v, %v, %v, want the time of the first of that many last entries in the model", n, at, ok, err)
 	}
 }
 

@@ -159,7 +159,7 @@ func TestGrid_CoversTheShape(t *testing.T) {
 		}
 		leaf := geo.Earth().At(p)
 		if !slices.ContainsFunc(cells, func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() }) {
-			t.Fatalf("%v is %f km from %v, and in no cell of %v", p, (geo.Space{}).Distance(p, center), center, boxes)
+			t.Fatalf("%v is %f km from the center %v, want it in a cell from Cover(%v)", p, (geo.Space{}).Distance(p, center), center, boxes)
 		}
 		if !slices.ContainsFunc(boxes, func(b geo.Box) bool {
 			return slices.ContainsFunc(geo.Earth().CellsAround(b), func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() })

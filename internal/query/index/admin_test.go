@@ -59,7 +59,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 		must(t, err)
 	}
 	if current != replacement {
-		t.Error("the wrong index replaced the old one")
+		t.Error("another index took the place of the old one, want the replacement from the second reset")
 	}
 	must(t, current.Wait(t.Context()))
 	st, err := current.Stats()

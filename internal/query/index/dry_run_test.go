@@ -100,7 +100,7 @@ func TestDryRun_AbortsSlowReduce(t *testing.T) {
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
 	err := db.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
 		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
-			t.Errorf("dry run reduced %d documents, want it to hit the time limit", run.Documents)
+			t.Errorf("dry run succeeded with %d mapped documents, want it to hit the time limit", run.Documents)
 		}
 		return nil
 	})

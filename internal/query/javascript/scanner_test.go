@@ -98,7 +98,7 @@ func FuzzTokens(f *testing.F) {
 			between := text[end:token.Off]
 			visible := func(r rune) bool { return r > ' ' && r < 0x7f }
 			if !strings.Contains(between, "/") && strings.ContainsFunc(between, visible) {
-				t.Fatalf("%q: %q was skipped", text, between)
+				t.Fatalf("%q: the scanner skipped %q, want only white space and comments between tokens", text, between)
 			}
 			end = token.Off + len(token.Text)
 		}

@@ -30,7 +30,7 @@ func TestCompileAnalyzer_ExtractsRecipe(t *testing.T) {
 		t.Helper()
 		r, err := linq.CompileAnalyzer("Names", source)
 		if err != nil {
-			t.Errorf("%s\n%v", source, err)
+			t.Errorf("%s\nCompileAnalyzer failed, want a recipe: %v", source, err)
 			return
 		}
 		if got := r.String(); got != want {

@@ -72,7 +72,7 @@ func wantPosition(t *testing.T, text string, err error) {
 		t.Fatalf("%v is not a *CompileError", err)
 	}
 	if e.Off < 0 || e.Off > len(text) || e.Line < 1 || e.Col < 1 || e.Msg == "" {
-		t.Fatalf("the error has no valid position: %+v", e)
+		t.Fatalf("got the error %+v, want a message and a position inside the text", e)
 	}
 	if e.Error() == "" {
 		t.Fatal("the error message is empty")

@@ -17,7 +17,7 @@ func (m Model) Matches(t rapid.TB, q Query) []string {
 	t.Helper()
 	c, err := condition.New(q.Parsed.Where, condition.Scope{Alias: q.Parsed.From.Alias, Params: q.Params})
 	if err != nil {
-		t.Fatalf("%s with %s: %v", q.Text, q.Params.Text(), err)
+		t.Fatalf("failed to compile the condition of %s with the parameters %s: %v", q.Text, q.Params.Text(), err)
 	}
 	ids := []string{}
 	// Cache the result for a document that is stored under several IDs, by the address of its first
@@ -34,7 +34,7 @@ func (m Model) Matches(t rapid.TB, q Query) []string {
 		matches, err := c.Holds(id, m[id])
 		cache[&m[id][0]] = matches
 		if err != nil {
-			t.Fatalf("%s with %s on %s: %v", q.Text, q.Params.Text(), id, err)
+			t.Fatalf("failed to evaluate the condition of %s with the parameters %s on the document %s: %v", q.Text, q.Params.Text(), id, err)
 		}
 		if matches {
 			ids = append(ids, id)

@@ -28,6 +28,6 @@ func TestModel_DrawsSelectiveQueries(t *testing.T) {
 	})
 	t.Logf("%d of %d queries match some but not all documents", selective, total)
 	if selective*3 < total {
-		t.Errorf("only %d of %d queries match some but not all documents", selective, total)
+		t.Errorf("only %d of %d queries match some but not all documents, want at least a third", selective, total)
 	}
 }

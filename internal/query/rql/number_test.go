@@ -13,10 +13,10 @@ func TestNumberLit_ConvertsToInt64AndFloat64(t *testing.T) {
 		t.Helper()
 		n := &rql.NumberLit{Text: text}
 		if i, ok := n.Int64(); ok != wantIsInt || ok && i != wantInt {
-			t.Errorf("Int64(%s) = %d, %v; want the integer and flag of the test case", text, i, ok)
+			t.Errorf("Int64(%s) = %d, %v; want the 2nd and 3rd arguments of wantConversions on this line", text, i, ok)
 		}
 		if x, ok := n.Float64(); ok != wantInRange || ok && x != wantFloat {
-			t.Errorf("Float64(%s) = %g, %v; want the float and flag of the test case", text, x, ok)
+			t.Errorf("Float64(%s) = %g, %v; want the 4th and 5th arguments of wantConversions on this line", text, x, ok)
 		}
 	}
 	wantConversions("500_000", 500000, true, 500000, true)

@@ -32,7 +32,7 @@ func TestParse_EnforcesLengthAndDepthLimits(t *testing.T) {
 			t.Fatalf("got %.200v (%T), want a LimitError", err, err)
 		}
 		if e.Error() != want || e.Col != wantCol || fault.Of(err) != fault.TooLarge {
-			t.Errorf("got %q at column %d of kind %v, want %q at %d", e.Error(), e.Col, fault.Of(err), want, wantCol)
+			t.Errorf("got %q at column %d of kind %v, want %q at column %d of kind fault.TooLarge", e.Error(), e.Col, fault.Of(err), want, wantCol)
 		}
 	}
 	nestedQuery := func(open, inner, end string, n int) string {

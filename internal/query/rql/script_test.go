@@ -19,7 +19,7 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 			return
 		}
 		if q.Update.Text != block || q.Limit == nil {
-			t.Errorf("got %q, want %q", q.Update.Text, block)
+			t.Errorf("got the script %q, want %q and the limit clause after it", q.Update.Text, block)
 		}
 	}
 	wantWholeBlock("{}")

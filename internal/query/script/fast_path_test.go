@@ -74,7 +74,7 @@ func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 		t.Helper()
 		got, err := runPatch(t, e, source, in)
 		if err != nil || string(got.Document) != want || got.Parsed == nil {
-			t.Errorf("%s: got %s, %v, without the engine: %v; want %s", source, got.Document, err, got.Parsed != nil, want)
+			t.Errorf("%s: got %s, %v, took the fast path: %v; want %s from the fast path", source, got.Document, err, got.Parsed != nil, want)
 		}
 	}
 	wantFastPath(" this.a += 1 ", `{"a":2,"b":{"c":2}}`)

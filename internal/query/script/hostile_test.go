@@ -150,7 +150,7 @@ func TestRun_StoppedRunsDoNotLeak(t *testing.T) {
 	runStoppedScripts(n)
 	goruntime.GC()
 	if grown := residentBytes(t) - before; grown > 32<<20 {
-		t.Errorf("resident memory grew by %d bytes in %d stopped runs", grown, n)
+		t.Errorf("resident memory grew by %d bytes in %d stopped runs, want at most 32 MiB", grown, n)
 	}
 	wantCleanRuntime(t, e)
 }

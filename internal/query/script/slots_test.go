@@ -49,7 +49,7 @@ func TestBackground_YieldsForLimitedTime(t *testing.T) {
 			t.Helper()
 			synctest.Wait()
 			if len(acquired) != 1 || len(waiting) != 0 {
-				t.Fatal("the wrong run has the slot")
+				t.Fatal("want the first run passed to wantAcquired to have the slot, and the second to be waiting")
 			}
 		}
 		acquireAsync(ctx, e, foreground)

@@ -106,7 +106,7 @@ func TestFind_AcceptsAllNameForms(t *testing.T) {
 		t.Helper()
 		a, ok := text.Find(name)
 		if got := ""; ok != (want != "") || ok && a.Name() != want {
-			t.Errorf("%s: got %q %v %v, want %q", name, got, a, ok, want)
+			t.Errorf("Find(%s): got %q, analyzer %v, found %v; want the analyzer named %q, or none if that name is empty", name, got, a, ok, want)
 		}
 	}
 	wantAnalyzer("StandardAnalyzer", "Standard")

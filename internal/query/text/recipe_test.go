@@ -87,7 +87,7 @@ func TestFind_AcceptsRecipeAsName(t *testing.T) {
 	a := mustCompose(t, `{ "Tokenizer": "Letter", "Filters": [ "LowerCase", {"Length": [2, 9]} ] }`)
 	composed, ok := text.Find(a.Name())
 	if !ok || composed.Name() != a.Name() {
-		t.Fatalf("got %v %v, want %s", composed, ok, a.Name())
+		t.Fatalf("Find(recipe) = %v, %v; want the analyzer named %s", composed, ok, a.Name())
 	}
 }
 

@@ -135,7 +135,7 @@ func TestPebble_WildcardCertificateFromDNSHookIsReused(t *testing.T) {
 	h := newHarness(t, p, "db.test", "*.db.test")
 	_, first := h.obtain()
 	if set, removed := p.HookCalls(`"SetTxt","Name":"_acme-challenge.db.test"`), p.HookCalls("RemoveTxt"); set != 2 || removed != 2 {
-		t.Errorf("%d records were set and %d removed, want 2", set, removed)
+		t.Errorf("%d records were set and %d removed, want 2 of each", set, removed)
 	}
 	h.requests, h.settings.Names = 0, []string{"*.DB.test", "db.test"}
 	if _, second := h.obtain(); h.requests > 0 || !second.Equal(first) {

@@ -90,7 +90,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	}
 	var errorBody struct{ URL, Type, Message, Error *string }
 	if err := json.Unmarshal(text, &errorBody); err != nil || errorBody.URL == nil || errorBody.Type == nil || errorBody.Message == nil || errorBody.Error == nil {
-		t.Fatalf("status %d: %v, a property is missing: %s", w.Code, err, text)
+		t.Fatalf("status %d: want an error body with Url, Type, Message and Error (decoding error: %v): %s", w.Code, err, text)
 	}
 	switch {
 	case w.Code < 500, w.Code == http.StatusNotImplemented, w.Code == http.StatusServiceUnavailable:

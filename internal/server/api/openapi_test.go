@@ -47,7 +47,7 @@ func TestContract_DetectsViolations(t *testing.T) {
 		}
 		got := strings.Join(c.Check(&tc.RoundTrip), "\n")
 		if (tc.want == "") != (got == "") || !strings.Contains(got, tc.want) {
-			t.Errorf("Check(%s, response %s) = %q, want it to contain %q", tc.Target, tc.Answer, got, tc.want)
+			t.Errorf("Check(%s, response %s) = %q, want a report that contains %q (no report if that is empty)", tc.Target, tc.Answer, got, tc.want)
 		}
 	}
 }

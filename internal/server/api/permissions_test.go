@@ -83,7 +83,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		} {
 			resp := sendAs(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if resp.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(resp.Body, "of db3") {
-				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", url, resp.Body)
+				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", url, resp.Body)
 			}
 		}
 	})
@@ -145,7 +145,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
 		} {
 			if resp := sendAs(t, "read-write", 200, "GET", path, ""); strings.Contains(resp.Body, "/canary") || !strings.Contains(resp.Body, n.URL+"/***") {
-				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", path, resp.Body)
+				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", path, resp.Body)
 			}
 		}
 		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||
@@ -169,7 +169,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 				t.Errorf("killing the operation as %s returned status %d, want 403 or 404", denied, kill.Status)
 			}
 			if !feedReportsOperation(n, callers[allowed], id) || feedReportsOperation(n, callers[denied], id) {
-				t.Errorf("want operation %s to be reported only in the changes feed of the allowed caller", id)
+				t.Errorf("want operation %s to be reported only on the /changes WebSocket of the allowed caller", id)
 			}
 			sendAs(t, allowed, 204, "POST", basePath+"/kill?id="+id, "")
 		}

@@ -94,7 +94,7 @@ func (f *fixture) wantProblem(substring string) audit.Report {
 	r, err := f.Verify(f.t.Context())
 	f.must(err)
 	if got := strings.Join(r.Problems, "\n"); (substring == "") != (got == "") || !strings.Contains(got, substring) {
-		f.t.Errorf("problems: %q, want %q", got, substring)
+		f.t.Errorf("problems = %q, want one that contains %q (no problems if that is empty)", got, substring)
 	}
 	return r
 }
@@ -226,7 +226,7 @@ func TestLog_LosesNothingToOneFailedDiskOperation(t *testing.T) {
 		fx.recordEntries(4)
 		disk.Fail(nil)
 		if fx.maintain(); fx.wantProblem("").Entries != 4 {
-			t.Errorf("operation %d failed, and entries are missing", i)
+			t.Errorf("after an injected failure of disk operation %d, the log does not have the 4 entries that were recorded", i)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 					fx.maintain()
 				}
 				if fx.wantProblem("entr"); fx.anchor.Number < 24 {
-					t.Errorf("the anchor did not advance: %+v", fx.anchor)
+					t.Errorf("anchor = %+v, want Number at least 24, because 24 entries were recorded after the damage", fx.anchor)
 				}
 			}
 		})

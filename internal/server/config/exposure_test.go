@@ -50,7 +50,7 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 				c, _ := mustParse(t, args, nil, "")
 				err := config.CheckExposure(c, fakeLookup)
 				if (err == nil) != (i >= lowest) {
-					t.Errorf("%s=%s with %s: %v, want refused below %s", key, host, level, err, levels[lowest])
+					t.Errorf("%s=%s with level %s: error = %v, want an error exactly for the levels below %s", key, host, level, err, levels[lowest])
 					continue
 				}
 				var exposureErr *config.ExposureError

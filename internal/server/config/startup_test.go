@@ -26,7 +26,7 @@ func TestStart_RefusesExposedAddressesAndDevelopmentSettings(t *testing.T) {
 	check := func(args, want string) {
 		t.Helper()
 		if got := startupError(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
+			t.Errorf("arguments %s: got message %q, want one that contains %q (no message if that is empty)", args, got, want)
 		}
 	}
 	// Security.UnsecuredAccessAllowed does not restrict an address with TLS, or the TCP port of a
@@ -86,7 +86,7 @@ func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
 			got += err.Error()
 		}
 		if strings.Contains(got, "canary") || !strings.Contains(got, want) || strings.Contains(got, "is a secret") != strings.HasPrefix(want, "ROOKERY") {
-			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
+			t.Errorf("arguments %s: got message %q, want one that contains %q (no message if that is empty)", args, got, want)
 		}
 	}
 	check("--Security.Certificate.Password=canary", "", "ROOKERY_Security_Certificate_Password), or in a settings file")

@@ -106,7 +106,7 @@ func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	const name = "data/Databases/a/key"
 	original := readFile(t, disk, name)
 	if len(original) != 112 {
-		t.Errorf("key file has %d bytes, want 112", len(original))
+		t.Errorf("key file has %d bytes, want 112 (the header and one slot)", len(original))
 	}
 	for bit := range len(original) * 8 {
 		disk.Corrupt(name, func(b []byte) []byte { b[bit/8] ^= 1 << (bit % 8); return b })

@@ -247,7 +247,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	fixture.wantCaller(first, errcode.Unregistered.Code)
 	fixture.wantCaller(serverOnly, errcode.Unregistered.Code)
 	if !fixture.presents(serverOnly, "") {
-		t.Error("the certificate is not presented for its address")
+		t.Error("want a certificate for 127.0.0.1 presented to a client that connects to that address without a server name")
 	}
 }
 

@@ -184,7 +184,7 @@ func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	fromBrowser := fmt.Sprintf("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(opening), opening)
 	if got, _ := io.ReadAll(dialWorker(t, info, nil, fromBrowser)); len(got) > 0 {
-		t.Errorf("an HTTP request to the worker port got %q, want no response", got)
+		t.Errorf("an HTTP request to the TCP port got %q, want no response", got)
 	}
 	wrongDatabase := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
 	wrongDatabase.wantMessages(`"Ok"`, "DatabaseDoesNotExistException")

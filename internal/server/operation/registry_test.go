@@ -68,12 +68,12 @@ func TestStart_ReportsAndCompletes(t *testing.T) {
 		})
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.InProgress); s.Progress != "half" || s.Kind != "Compact" || s.StartedAt.IsZero() {
-			t.Errorf("Status = %+v, want the work's progress while it runs and its result afterward, with StartedAt or EndedAt set", s)
+			t.Errorf("Status = %+v, want Progress half, Kind Compact and a StartedAt while InProgress; Result all and an EndedAt once Completed", s)
 		}
 		close(proceed)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Result != "all" || s.EndedAt.IsZero() {
-			t.Errorf("Status = %+v, want the work's progress while it runs and its result afterward, with StartedAt or EndedAt set", s)
+			t.Errorf("Status = %+v, want Progress half, Kind Compact and a StartedAt while InProgress; Result all and an EndedAt once Completed", s)
 		}
 	})
 }

@@ -184,7 +184,7 @@ func TestTree_DoesNotPanicOnCorruptPages(t *testing.T) {
 			mustPut(t, tree, fmt.Sprintf("%0900d", i*7%60), strings.Repeat("v", i*50))
 		}
 		if tree.State().Depth < 3 {
-			t.Fatal("the tree is too shallow for this test")
+			t.Fatal("test setup produced a tree with fewer than 3 levels, want at least 3")
 		}
 		for range 1 + round%4 {
 			no := page.No(3 + random.IntN(int(pages.next)-3))

@@ -295,7 +295,7 @@ func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 		pages := newMemPages()
 		pages.failCountdown = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
+			t.Fatalf("page operation %d of %d failed, but the tree returned %v, want the injected error", i, calls, err)
 		}
 	}
 }

@@ -263,7 +263,7 @@ func TestPut_SequentialInsertsFillPages(t *testing.T) {
 	check("ascending", func(i int) uint64 { return uint64(i) })
 	check("descending", func(i int) uint64 { return uint64(count - i) })
 	check("four interleaved ascending sequences", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
-	check("eight ascending runs in descending order", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
+	check("eight ascending sequences in descending order", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
 }
 
 func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
@@ -553,7 +553,7 @@ func TestTree_PropagatesPageErrors(t *testing.T) {
 		pages := newMemPages()
 		pages.failCountdown = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
+			t.Fatalf("page operation %d of %d failed, but the tree returned %v, want the injected error", i, calls, err)
 		}
 	}
 }

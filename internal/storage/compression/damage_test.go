@@ -121,7 +121,7 @@ func readSurvivingValues(t *testing.T, svc *compression.Service, env *storage.En
 			}
 			got, err := svc.Decompress(tx, nil, stored)
 			if !found || err != nil || !bytes.Equal(got, want) {
-				return fmt.Errorf("page %d destroyed: %q (found: %v): %w", no, key, found, err)
+				return fmt.Errorf("page %d destroyed: want the original value of %q; found %v, error %w", no, key, found, err)
 			}
 			readable++
 		}
@@ -161,7 +161,7 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 			for key, want := range all {
 				got, err := set.Append(nil, storedValue(t, tx, key))
 				if err != nil || !bytes.Equal(got, want) {
-					t.Fatalf("%s: %q: %v", name, key, err)
+					t.Fatalf("with the dictionaries of %s, want the original value of %q; error %v", name, key, err)
 				}
 			}
 			list, err := compression.Dictionaries(tx, disk, storagetest.Dir, nil)

@@ -99,7 +99,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 		clear(databaseKey)
 		addPageKey(secrets, keys, mask)
 		if len(secrets) != 4 {
-			t.Fatal("cannot find the page key in the cipher's memory")
+			t.Fatal("cannot find the key of page 7 in the cipher's memory")
 		}
 		run := sealedRun(keys, 7, 1)
 		if err := keys.OpenPage(run, run, 7); err != nil {

@@ -56,7 +56,7 @@ func TestKeys_PanicOnMisuse(t *testing.T) {
 	wantPanic("a short key", func() { crypt.NewKeys(crypt.AESGCM, make([]byte, 31), make([]byte, 16)) })
 	wantPanic("no algorithm", func() { crypt.NewKeys(0, make([]byte, 32), make([]byte, 16)) })
 	wantPanic("half a run", func() { newKeys(crypt.AESGCM).SealPage(plainRun(7, 2)[:page.SizeBytes], testNonce(1)) })
-	wantPanic("more than a page", func() { newKeys(crypt.AESGCM).SealPage(make([]byte, 2*page.SizeBytes), testNonce(1)) })
+	wantPanic("two pages, of which the header declares one", func() { newKeys(crypt.AESGCM).SealPage(make([]byte, 2*page.SizeBytes), testNonce(1)) })
 }
 
 // FuzzOpenPage checks that OpenPage never panics, and that a sealed page opens until any one bit is

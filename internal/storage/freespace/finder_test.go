@@ -77,11 +77,11 @@ func TestFinder_ReturnsTrailingRunIfLengthIsKnown(t *testing.T) {
 func TestFinder_CrossesWordBoundaries(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	if diff := cmp.Diff([]int{56, 70, 88, 108}, collectPieces(cells, 0, 13)); diff != "" {
-		t.Errorf("pieces of 13:\n%s", diff)
+		t.Errorf("pieces of 13 (- want, + got):\n%s", diff)
 	}
 	all := newCells(0, 0, 0)
 	if diff := cmp.Diff([]int{0, 96}, collectPieces(all, 192, 96)); diff != "" {
-		t.Errorf("pieces of 96 in three free words:\n%s", diff)
+		t.Errorf("pieces of 96 in three free words (- want, + got):\n%s", diff)
 	}
 	if got := collectPieces(all, 0, 1); len(got) != 0 {
 		t.Errorf("three free words without a known end: got %v, want no pieces", got)
@@ -160,7 +160,7 @@ func TestFinderAndFit_MatchNaiveScan(t *testing.T) {
 			}
 		}
 		if diff := cmp.Diff(want, collectPieces(cells, total, n)); diff != "" {
-			t.Fatalf("pieces:\n%s", diff)
+			t.Fatalf("pieces (- want, + got):\n%s", diff)
 		}
 		near := rapid.IntRange(0, total).Draw(t, "near")
 		cell, ok := freespace.Fit(cells, total, n, near)

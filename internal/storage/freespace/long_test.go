@@ -77,7 +77,7 @@ func (m *historyModel) alloc(t *testing.T, n int, near page.No) {
 	}
 	spans := int((m.space.NextPage()-1-freespace.FirstPage)/freespace.SpanPages) + 1
 	if m.pages.createdCount != spans || grown == 0 && m.pages.createdCount != bitmaps {
-		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it, for %d spans", n, no, bitmaps, m.pages.createdCount, spans)
+		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it; want one for each of the %d spans, and no new one unless the file grew", n, no, bitmaps, m.pages.createdCount, spans)
 	}
 }
 

@@ -187,10 +187,10 @@ func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	}
 	want := []page.No{freespace.FirstPage, second, second + freespace.SpanPages}
 	if diff := cmp.Diff(want, pages.created); diff != "" {
-		t.Errorf("bitmap pages:\n%s", diff)
+		t.Errorf("created bitmap pages (- want, + got):\n%s", diff)
 	}
 	if diff := cmp.Diff(want, slices.Collect(s.View().BitmapPages())); diff != "" {
-		t.Errorf("BitmapPages():\n%s", diff)
+		t.Errorf("BitmapPages() (- want, + got):\n%s", diff)
 	}
 }
 
@@ -299,7 +299,7 @@ func TestSpace_PropagatesPageErrors(t *testing.T) {
 		pages := newMemPages()
 		pages.failAt = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("page operation %d failed, but Space returned %v", i, err)
+			t.Fatalf("page operation %d failed, but Space returned %v, want the injected error", i, err)
 		}
 	}
 }
@@ -358,7 +358,7 @@ func TestSpace_MatchesNaiveScan(t *testing.T) {
 			if len(pages.created) > bitmaps {
 				bitmap := pages.created[len(pages.created)-1]
 				if len(pages.created) != bitmaps+1 || no != bitmap+1 {
-					rt.Fatalf("Alloc(%d) = %d made bitmap pages %v", n, no, pages.created[bitmaps:])
+					rt.Fatalf("Alloc(%d) = %d created the bitmap pages %v, want only one, directly before the run", n, no, pages.created[bitmaps:])
 				}
 				current.busy[bitmap] = true
 			}

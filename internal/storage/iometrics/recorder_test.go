@@ -129,12 +129,12 @@ func (m *model) check(t *rapid.T) {
 	}
 	for i := range got {
 		if got[i] != want[i] {
-			t.Fatalf("since %d: %s", after, cmp.Diff(want[i], got[i]))
+			t.Fatalf("event since %d (-want +got):\n%s", after, cmp.Diff(want[i], got[i]))
 		}
 	}
 	for _, total := range m.recorder.Totals() {
 		if diff := cmp.Diff(m.totals[total.Kind], total); diff != "" {
-			t.Fatalf("totals: %s", diff)
+			t.Fatalf("totals (-want +got):\n%s", diff)
 		}
 	}
 	tracked := 0
@@ -171,12 +171,12 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 	}
 	clock.advance(59 * time.Minute)
 	if diff := cmp.Diff(want[1:], r.Minutes()); diff != "" {
-		t.Errorf("an hour after the first minute: %s", diff)
+		t.Errorf("an hour after the first minute (-want +got):\n%s", diff)
 	}
 	record(0, 1)
 	want = append(want[1:], iometrics.Minute{Kind: iometrics.DataWrite, Start: begin.Add(time.Hour), Count: 1, Bytes: 1})
 	if diff := cmp.Diff(want, r.Minutes()); diff != "" {
-		t.Errorf("after reusing the first minute's slot: %s", diff)
+		t.Errorf("after reusing the first minute's slot (-want +got):\n%s", diff)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 				events, lost := r.Since(seen, iometrics.EventsMax, nil)
 				for _, e := range events {
 					if seen++; e.Sequence != seen || e.Bytes < 1 || e.Bytes > writers {
-						t.Errorf("event %d of %d bytes found in place of event %d", e.Sequence, e.Bytes, seen)
+						t.Errorf("got event %d of %d bytes, want event %d with a size that one of the writers used", e.Sequence, e.Bytes, seen)
 						return
 					}
 				}

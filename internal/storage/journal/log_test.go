@@ -90,7 +90,7 @@ func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 		t.Error(diff)
 	}
 	if log.Stats().Rotations < 5 {
-		t.Errorf("%d rotations: the test must span several files", log.Stats().Rotations)
+		t.Errorf("%d rotations, want at least 5, so that the test spans several files", log.Stats().Rotations)
 	}
 }
 
@@ -323,10 +323,10 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 				if acked == 0 {
 					continue // the power cut came before the first journal file had its name
 				}
-				t.Fatalf("op %d, %v, %d acknowledged: %v", i, mode, acked, err)
+				t.Fatalf("power cut at disk operation %d, %v, %d records acknowledged: Replay = %v, want nil", i, mode, acked, err)
 			}
 			if len(got) != acked && len(got) != acked+1 {
-				t.Fatalf("op %d, %v: replayed %d records, want the %d acknowledged ones and at most one more", i, mode, len(got), acked)
+				t.Fatalf("power cut at disk operation %d, %v: replayed %d records, want the %d acknowledged ones and at most one more", i, mode, len(got), acked)
 			}
 		}
 	}

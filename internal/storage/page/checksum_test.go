@@ -56,7 +56,7 @@ func TestVerify_ReportsReason(t *testing.T) {
 			t.Fatalf("got %v, want *ChecksumError", err)
 		}
 		if diff := cmp.Diff([]any{want, no, fault.Corrupt}, []any{checksumErr.Reason, checksumErr.No, fault.Of(err)}); diff != "" {
-			t.Errorf("%v:\n%s", err, diff)
+			t.Errorf("%v: reason, page number and error kind (-want +got):\n%s", err, diff)
 		}
 	}
 	wantReason(sealedRun(7, 1), 8, page.WrongNumber) // a page written to the wrong location

@@ -132,7 +132,7 @@ func TestChild_WorksWithoutLocking(t *testing.T) {
 	b := mustAlloc(t, a, frameBytes)
 	defer a.Free(b)
 	if got := a.Stats(); got.LockedBytes != 0 || got.LockFailures != 1 || got.Bytes != secret.ChunkBytes {
-		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
+		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
 	}
 	if *s.Open() != *newKey() || s.Locked() {
 		t.Errorf("Locked() = %v, want an intact key that is not locked", s.Locked())
@@ -161,7 +161,7 @@ func TestChild_FailsWithMustLock(t *testing.T) {
 		}
 	}
 	if got := a.Stats(); got != (secret.Stats{LockFailures: 1}) {
-		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
+		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
 	}
 	if *key != [secret.KeyBytes]byte{} {
 		t.Errorf("source key = %x after Seal failed, want zeros", *key)
@@ -178,7 +178,7 @@ func TestChild_LeavesHeadroomForKeys(t *testing.T) {
 		defer a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	}
 	if got := a.Stats(); got.Bytes != 4*secret.ChunkBytes || got.LockedBytes != secret.ChunkBytes || got.LockFailures != 3 {
-		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
+		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
 	}
 	for range 60 {
 		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{MustLock: true})

@@ -23,7 +23,7 @@ func (t *Table) Ascend(tx storage.Tx, index string, startKey []byte) iter.Seq2[R
 // AscendPrefix is like Ascend, for the rows whose keys start with prefix.
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
 	ix := t.mustFindIndex(index)
-	invariant.Assert(!ix.Uint64, "table %q: prefix of a number in index %q", t.schema.Name, index)
+	invariant.Assert(!ix.Uint64, "table %q: AscendPrefix with the Uint64 index %q", t.schema.Name, index)
 	return t.scan(tx, ix, scanSpec{startKey: prefix, prefix: prefix})
 }
 

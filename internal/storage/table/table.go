@@ -200,7 +200,7 @@ func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 			w.table.schema.Name, len(key), ix.Name, limit)
 	}
 	if len(key) == 0 || ix.Uint64 && len(key) != 8 {
-		panic(fmt.Sprintf("BUG: table %q: key of %d bytes for the index %q", w.table.schema.Name, len(key), ix.Name))
+		panic(fmt.Sprintf("BUG: table %q: key of %d bytes for the index %q, want at least 1, or 8 if Uint64", w.table.schema.Name, len(key), ix.Name))
 	}
 	return key
 }

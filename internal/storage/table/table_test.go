@@ -209,7 +209,7 @@ func (f *peopleFixture) wantLookups(t *rapid.T, tx storage.Tx) {
 		}
 		want := f.expected(index, func(k string) bool { return k == p.indexKey(index) })
 		if ok != (len(want) == 1) || ok && decodePerson(row) != want[0] {
-			t.Fatalf("get by %q %q: got %v, want %v", index, p.indexKey(index), ok, want)
+			t.Fatalf("GetBy(%q, %q): found = %v, want the row in %v, or none if that list is empty", index, p.indexKey(index), ok, want)
 		}
 	}
 }

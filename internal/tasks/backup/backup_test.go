@@ -477,7 +477,7 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 	}
 	got := make([]byte, len(want)+1)
 	if n, err := s.ReadAt(got[5:], 5); n != len(want)-5 || !errors.Is(err, io.EOF) || !bytes.Equal(got[5:len(want)], want[5:]) || len(disk.Files()) != 1 {
-		t.Errorf("ReadAt = %d bytes, want %d; error %v, want io.EOF; files %q, want one", n, len(want)-5, err, disk.Files())
+		t.Errorf("ReadAt = %d bytes, want %d that equal the written ones; error %v, want io.EOF; files %q, want one", n, len(want)-5, err, disk.Files())
 	}
 	if r.removeSpools(); len(disk.Files()) > 0 { // the spool was never closed, as after a crash
 		t.Errorf("removeSpools left %q, want no files", disk.Files())

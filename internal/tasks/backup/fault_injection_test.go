@@ -259,7 +259,7 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 		"a power cut in a call", "a resumed backup", "a removal", "a gap", "a reported point compared", "Incremental", "Log", "Unchanged",
 	} {
 		if coverage[situation] == 0 {
-			t.Errorf("no schedule had %s", situation)
+			t.Errorf("the situation '%s' never occurred, want it with at least one seed", situation)
 		}
 	}
 }

@@ -256,7 +256,7 @@ func (f *fixture) wantPoint(target *targettest.Memory, request plan.Request, p s
 		f.t.Fatalf("restore %+v from %s: %v", request, target.Location(), err)
 	}
 	if compared := f.wantConsistent(r); !compared || !samePoint(r.point, p) {
-		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", request, target.Location(), r.point.Tx, p.Tx, compared)
+		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (contents were compared with a recorded state: %v, want true)", request, target.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 

@@ -139,7 +139,7 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			f.wantPoint(f.targets[1], plan.Request{}, duringOutage)
 			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
 				s.HeldBytes == 0 || f.status(1).Log.UnprotectedFor != 0 {
-				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, f.status(1).Log)
+				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error, held journals and 5 minutes unprotected in the first target, and the other up to date", fault, s, f.status(1).Log)
 			}
 			f.restart()
 			f.change(5)

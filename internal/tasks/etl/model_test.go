@@ -157,10 +157,10 @@ func (m *model) checkState() {
 				letter, failed, err := m.deadLetterList().Get(tx, deadletter.Key{ID: id, Script: transform})
 				m.must(err)
 				if failed && (!exists || !letter.Dead || letter.ChangeVector != d.ChangeVector) {
-					m.t.Errorf("%s has the outdated dead letter %+v", id, letter)
+					m.t.Errorf("%s has the dead letter %+v, want none, or one for the current version that awaits no retry", id, letter)
 				}
 				if got := latest[id].ChangeVector; !failed && got != d.ChangeVector {
-					m.t.Errorf("%s is at %q, has no dead letter, and the destination of %s has %q", id, d.ChangeVector, transform, got)
+					m.t.Errorf("%s has the version %q and no dead letter, but transform %s last delivered %q; want the current version", id, d.ChangeVector, transform, got)
 				}
 			}
 		}
@@ -184,7 +184,7 @@ func (m *model) checkOnceAndInOrder() {
 		m.must(err)
 		key := d.Transform + " " + mark.Epoch + " " + d.ID
 		if etag <= last[key] {
-			m.t.Errorf("%s: version %d comes after %d, in load %d of term %d", key, etag, last[key], d.At.Number, d.At.Term)
+			m.t.Errorf("%s: version %d arrived after version %d, in load %d of term %d; want each version once, in order", key, etag, last[key], d.At.Number, d.At.Term)
 		}
 		last[key] = etag
 	}

@@ -59,7 +59,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.retryAll()
 		n.wantCounts(39, 0)
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf("status = %+v, want the status described in this test's comment", s)
 		}
 		n.put("orders/3", `"Bad":true`)
 		n.wantCounts(39, 1)
@@ -101,7 +101,7 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 			advanceClock(time.Second)
 			status := n.status()
 			if status.DeadLetters != wantLetters || !strings.HasPrefix(status.Reason, wantReason) || (status.State == etl.Paused) != (wantReason != "") {
-				t.Fatalf("%d dead letters, %s for %q; want %d and %q", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
+				t.Fatalf("%d dead letters, state %s, reason %q; want %d dead letters, and a pause with the reason %q unless that is empty", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
 			}
 			if wantReason == "" {
 				return
@@ -152,7 +152,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
-				t.Fatalf("unexpected status %+v", s)
+				t.Fatalf("status = %+v, want the status described in this test's comment", s)
 			}
 			advanceClock(wait)
 		}
@@ -179,13 +179,13 @@ func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 		n.injectFault(loadtest.Panics, false)
 		n.start()
 		if s := n.status(); !strings.Contains(s.Reason, "panicked") {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf("status = %+v, want the status described in this test's comment", s)
 		}
 		n.injectFault(loadtest.Hangs, true)
 		n.start()
 		advanceClock(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf("status = %+v, want the status described in this test's comment", s)
 		}
 		n.injectFault(loadtest.Late, true)
 		n.start()
@@ -283,7 +283,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.wantCounts(9, 1)
 		s := n.status()
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().Open != 0 {
-			t.Fatalf("unexpected status %+v", s)
+			t.Fatalf("status = %+v, want the status described in this test's comment", s)
 		}
 		advanceClock(time.Until(s.NextTry))
 		n.wantCounts(12, 0)

@@ -41,7 +41,7 @@ func TestRun_ResendsFailedSeriesChangeWhenItsDocumentChanges(t *testing.T) {
 		n.put("orders/1", `"N":2`)
 		advanceClock(time.Minute)
 		if !slices.ContainsFunc(n.destination.Record().Deliveries, func(d loadtest.Delivery) bool { return hasSecondEntry(&d.Change) }) || len(n.deadLetters()) != 0 {
-			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.deadLetters())
+			t.Errorf("dead letters = %v; want none, and the second time series entry delivered", n.deadLetters())
 		}
 	})
 }

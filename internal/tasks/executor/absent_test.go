@@ -20,7 +20,7 @@ func nonStaleRequest(text string) executor.Request {
 func (n *node) wantResultCount(text string, want int) {
 	n.t.Helper()
 	if ids := n.queryIDs(nonStaleRequest(text)); len(ids) != want {
-		n.t.Errorf("%s: found %v, want %d", text, ids, want)
+		n.t.Errorf("%s: found %v, want %d results", text, ids, want)
 	}
 }
 

@@ -89,6 +89,6 @@ func TestChange_SharesMemoryLimit(t *testing.T) {
 		t.Errorf("Run() below the memory limit = %d, %v; want 3", total, err)
 	}
 	if left := matchBytes.Load(); left != 0 {
-		t.Errorf("%d bytes are held by changes that have ended", left)
+		t.Errorf("MatchBytes() = %d after all operations have ended, want 0", left)
 	}
 }

@@ -20,7 +20,7 @@ func TestQuery_CreatesAutoIndex(t *testing.T) {
 	n.putShops()
 	request := executor.NewRequest("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
 	if ids := n.queryIDs(request); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
-		t.Errorf("query results = %v, want exactly the matching shops", ids)
+		t.Errorf("query results = %v, want exactly the shops of putShops that satisfy the where clause", ids)
 	}
 	all := n.db.Indexes().All()
 	if len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
@@ -45,7 +45,7 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 		request := executor.NewRequest("from Shops where City = 'Ulm'", nil)
 		n.partitioned = true
 		if ids := n.queryIDs(request); len(ids) != 2 {
-			t.Errorf("query results = %v, want exactly the matching shops", ids)
+			t.Errorf("query results = %v, want exactly the shops of putShops that satisfy the where clause", ids)
 		}
 		n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
 		request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
@@ -54,10 +54,10 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 		}
 		n.partitioned = false
 		if ids := n.queryIDs(executor.NewRequest("from Shops where Size = 7", nil)); len(ids) != 1 {
-			t.Errorf("query results = %v, want exactly the matching shops", ids)
+			t.Errorf("query results = %v, want exactly the shops of putShops that satisfy the where clause", ids)
 		}
 		if all := n.db.Indexes().All(); len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
-			t.Errorf("the indexes are %v, want the one in the database record", all)
+			t.Errorf("the indexes are %v, want only Auto/Shops/ByCityAndSize, which replaces the temporary index", all)
 		}
 		if ids := n.queryIDs(request); len(ids) != 3 {
 			t.Errorf("query after the partition healed = %v, want 3 results", ids)
@@ -90,7 +90,7 @@ func TestQuery_CanBeKilled(t *testing.T) {
 		_ = q.View(t.Context(), func(executor.View) error { panic("bug in the caller") })
 	}()
 	if left := n.Running().List(""); len(left) != 0 {
-		t.Errorf("still listed as running: %+v", left)
+		t.Errorf("running queries after a kill and a panic = %+v, want none", left)
 	}
 }
 

@@ -193,7 +193,7 @@ func TestPosition_MissesNothingAfterFilesAreRolledBack(t *testing.T) {
 	a.put("Items", "newer")
 	c = a.openCursor(itemsSource, position)
 	if got := c.consume(1); got[0] != "new" {
-		t.Errorf("first document after the rollback = %s, want new", got)
+		t.Errorf("first document after the rollback = %s, want the document with the ID \"new\"", got)
 	}
 	a.openCursor(itemsSource, c.position()).wantIDs("newer")
 }
@@ -224,13 +224,13 @@ func TestPosition_StaysSmallInLongBacklog(t *testing.T) {
 	}
 	for _, r := range g.replicas {
 		if lag, err := feed.MeasureLag(r.DB, itemsSource, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
-			t.Errorf("lag on %s = %+v, %v; want exactly the remaining documents", r.tag, lag, err)
+			t.Errorf("lag on %s = %+v, %v; want the exact count of the 7500 unhandled documents, with Oldest set", r.tag, lag, err)
 		}
 	}
 	restarted, err := feed.Start(a.DB, "")
 	must(t, err)
 	if got := b.openCursor(itemsSource, a.openCursor(itemsSource, restarted).position()).consume(1); got[0] != "items/0" {
-		t.Errorf("first document after a restart = %s, want items/0", got)
+		t.Errorf("first document after starting again from the beginning = %s, want items/0", got)
 	}
 }
 
@@ -274,7 +274,7 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 		c.consume(noLimit)
 		a.Close()
 		if err := c.Await(t.Context()); err == nil {
-			t.Error("Await of a closed database succeeds")
+			t.Error("Await() on a closed database = nil, want an error")
 		}
 	})
 }
@@ -324,10 +324,10 @@ func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 		cutBeforeReplication := feed.ChangeVector(c.position())
 		replicated, woken := startAsync(t, c.AwaitReplication), startAsync(t, c.Await)
 		if cutBeforeReplication != "" || replicated() || woken() {
-			t.Error("the cursor did not wait for the other replica")
+			t.Error("before the row is replicated, want no cut in the position, and both AwaitReplication and Await to block")
 		}
 		if others.set(1, true); !replicated() || !woken() || feed.ChangeVector(c.position()) == "" {
-			t.Error("the cursor did not advance after the row was replicated")
+			t.Error("after the row is replicated, want both AwaitReplication and Await to return, and a cut in the position")
 		}
 		a.put("Items", "b")
 		c.wantIDs("b")

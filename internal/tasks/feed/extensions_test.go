@@ -49,11 +49,11 @@ func TestCursor_IsNotWokenByOtherCollections(t *testing.T) {
 			go func() { woken <- c.Await(ctx) }()
 			a.put("@own", "a")
 			if synctest.Wait(); len(woken) > 0 {
-				t.Errorf("%+v is woken by another collection", source)
+				t.Errorf("Await for the source %+v returned after a write to @own, want it to keep waiting", source)
 			}
 			a.put("Others", "b")
 			if synctest.Wait(); len(woken) == 0 {
-				t.Errorf("%+v is not woken", source)
+				t.Errorf("Await for the source %+v still blocks after a write to Others, want it to return", source)
 			}
 			c.wantIDs("b")
 		})

@@ -42,7 +42,7 @@ func TestFormat_MatchesSampleAndRejectsTruncation(t *testing.T) {
 	}
 	for n := 1; n < len(sampleText); n++ {
 		if _, err := decode(sampleText[:n]); err == nil {
-			t.Errorf("the first %d bytes are read as a position", n)
+			t.Errorf("decode() accepted the first %d bytes of sampleText, want an error", n)
 		}
 	}
 }

@@ -381,7 +381,7 @@ func (m *model) finish() {
 			m.t.Errorf("the consumer is left with %s instead of %v", last, rowVersion(row))
 		}
 		if !m.handled[rowVersion(row)] && !(m.isDeparture(row) && m.handledDeleteAfterEachVersion(row.ID)) && !m.isLateRevision(row) {
-			m.t.Errorf("%v was missed", rowVersion(row))
+			m.t.Errorf("the consumer never handled %v, want every current version handled", rowVersion(row))
 		}
 	}
 	m.sync()

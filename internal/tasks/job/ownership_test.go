@@ -151,7 +151,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 		cluster.commit(state.SetAway{Tag: "A", Away: true})
 		cluster.sleep(20 * time.Second)
 		if got := cluster.nodes["A"].status().Task.Holder; got != "A" {
-			t.Fatalf("A sees %q as the holder, want A: the test needs two holders", got)
+			t.Fatalf("A sees %q as the holder, want A, which has not noticed that B has claimed the task", got)
 		}
 		before := cluster.nodes["B"].status()
 		cluster.nodes["A"].setConnectivity(true, true)
@@ -250,7 +250,7 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 		p.take()
 		cluster.sleep(3 * time.Second)
 		if pages := p.take(); len(pages) != 3 {
-			t.Errorf("printed %v, want one page a second", pages)
+			t.Errorf("printed %v, want 3 pages in 3 seconds", pages)
 		}
 	})
 }
@@ -339,7 +339,7 @@ func TestExpiration_RunsAsTaskOnOneNode(t *testing.T) {
 		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} {
 			s := cluster.nodes[tag].status()
 			if diff := cmp.Diff(&want, s.Lag); diff != "" || s.Progress.Processed != 1 {
-				t.Errorf("node %s reports %+v (-want +got):\n%s", tag, s, diff)
+				t.Errorf("node %s reports %+v, want 1 item processed; lag (-want +got):\n%s", tag, s, diff)
 			}
 		}
 		before := cluster.state().Index

@@ -46,7 +46,7 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 		wantProcessed := func(want map[string]int64) {
 			t.Helper()
 			if diff := cmp.Diff(want, f.processedByJob()); diff != "" {
-				t.Errorf("(-want +got):\n%s", diff)
+				t.Errorf("jobs (-want +got):\n%s", diff)
 			}
 		}
 		startTime := time.Now()
@@ -131,7 +131,7 @@ func TestJobs_HaveStableNamesAndValidPlacements(t *testing.T) {
 			"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution",
 		},
 			names); diff != "" {
-			t.Errorf("(-want +got):\n%s", diff)
+			t.Errorf("jobs (-want +got):\n%s", diff)
 		}
 	})
 }

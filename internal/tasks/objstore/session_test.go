@@ -117,7 +117,7 @@ func TestOpen_ConfinesFoldersToLocalRoot(t *testing.T) {
 	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {
 		target, err := o.Open(t.Context(), objstore.LocalDestination(dir).Sub("shop"))
 		if must(t, err); target.Location() != filepath.ToSlash(root)+want {
-			t.Errorf("Open(%s).Location() = %s, want the matching folder below the root", dir, target.Location())
+			t.Errorf("Open(%s).Location() = %s, want LocalRoot followed by the path that the test lists for this folder", dir, target.Location())
 		}
 	}
 	for _, d := range []objstore.Destination{objstore.LocalDestination("../a"), objstore.LocalDestination(root + "2"), objstore.LocalDestination("a").Sub("../.."), {}} {

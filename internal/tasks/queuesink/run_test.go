@@ -221,7 +221,7 @@ func TestRun_PausesWhenMostMessagesFail(t *testing.T) {
 		}
 		fx.send("one more")
 		if fx.pauseReason == nil || !strings.Contains(fx.pauseReason.Error(), "451 of the last 451 messages") {
-			fx.t.Fatalf("pause reason = %v, want a pause at the limit", fx.pauseReason)
+			fx.t.Fatalf("pause reason = %v, want the task paused by the last message, which exceeds the limit", fx.pauseReason)
 		}
 		fx.wantAcked(451)
 	})
@@ -333,7 +333,7 @@ func TestRun_PausesAboveMessageSizeLimit(t *testing.T) {
 		fx.wantAcked(1)
 		fx.send(strings.Repeat("x", queuesink.MessageBytesMax+1))
 		if fx.wantAcked(1); fx.pauseReason == nil || len(fx.deadLetters()) != 1 {
-			fx.t.Errorf("pause reason = %v, want a pause at the limit", fx.pauseReason)
+			fx.t.Errorf("pause reason = %v, want the task paused by the last message, which exceeds the limit", fx.pauseReason)
 		}
 	})
 }

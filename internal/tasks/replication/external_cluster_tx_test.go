@@ -52,7 +52,7 @@ func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 func TestExchange_KeepsClusterTxWithReusedIndex(t *testing.T) {
 	// below, at and above the Raft index of the last lost transaction, which is 12
 	for _, reusedIndex := range []int64{8, 12, 20} {
-		t.Run(fmt.Sprint("index ", reusedIndex), func(t *testing.T) {
+		t.Run(fmt.Sprint("Raft index ", reusedIndex), func(t *testing.T) {
 			withEnv(t, func(env *testEnv) {
 				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 				write := func(index int64, id, value string) {
@@ -82,7 +82,7 @@ func TestExchange_KeepsClusterTxWithReusedIndex(t *testing.T) {
 				write(reusedIndex+1, "docs/1", "next")
 				for side, g := range map[string]*group{"source": x, "destination": y} {
 					if _, body := g.replicas[0].document(t, "docs/1"); body != `{"v":"next"}` {
-						t.Errorf("after the next transaction, docs/1 at the %s is %s, want its version", side, body)
+						t.Errorf("after the next transaction, docs/1 at the %s is %s, want the version that this transaction wrote", side, body)
 					}
 				}
 			})

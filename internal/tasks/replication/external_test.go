@@ -80,7 +80,7 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		y.wantIDs("docs/1", "docs/2")
 		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
 			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
-			t.Errorf("peer status does not reflect the replication so far: %+v", status)
+			t.Errorf("peer status = %+v; want either connected to B, nothing behind, an acknowledgement and 1 content of 300000 bytes sent (first sync), or disconnected, behind, 2 held tombstones and not overdue (offline sink)", status)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
@@ -289,7 +289,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
 		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
-			t.Errorf("peer status does not reflect the replication so far: %+v", status)
+			t.Errorf("peer status = %+v; want either connected to B, nothing behind, an acknowledgement and 1 content of 300000 bytes sent (first sync), or disconnected, behind, 2 held tombstones and not overdue (offline sink)", status)
 		}
 		task.connect(1, 1)
 		hub.wantTombstones(0)
@@ -374,7 +374,7 @@ func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
 		})
 	}
-	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
+	t.Run("a cluster-wide transaction wins even if its Raft index is lower than the other cluster's", func(t *testing.T) {
 		withEnv(t, func(env *testEnv) {
 			t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 			task := env.addSink(x, y).connect(0, 0)

@@ -46,7 +46,7 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 	must(t, err)
 	for _, l := range c.set.States() {
 		if l.CaughtUpTo < stats.Documents.LastEtag {
-			t.Errorf("the handover to %s is incomplete: %+v", l.Tag, l)
+			t.Errorf("link to %s after the handover = %+v, want CaughtUpTo to have reached the last etag of C", l.Tag, l)
 		}
 	}
 	return got, purged

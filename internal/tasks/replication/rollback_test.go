@@ -206,7 +206,7 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 		}
 		advanceTime(time.Minute)
 		if n := g.purgeTombstones(); n != 2*3*changevector.EpochsMax {
-			t.Errorf("%d tombstones were removed, want all", n)
+			t.Errorf("%d tombstones were removed, want 3*EpochsMax on each of the two replicas", n)
 		}
 	})
 }

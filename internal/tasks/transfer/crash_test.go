@@ -40,7 +40,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 	want := uninterrupted.contents()
 	must(t, uninterrupted.Close())
 	if len(reports) < 8 {
-		t.Fatalf("only %d reports: too few for a meaningful test", len(reports))
+		t.Fatalf("got %d reports, want at least 8 for a meaningful test", len(reports))
 	}
 	random, modes, ops := rand.New(rand.NewPCG(1, 2)), memfs.CrashModes(), disk.OpCount()+1
 	for i := range powerCuts {
@@ -55,10 +55,10 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), emptyCluster)
 		resumed.cluster = uninterrupted.cluster // the cluster state is on another disk, and survives
 		if _, err := resumed.importFile(bytes.NewReader(file), o); err != nil {
-			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)
+			t.Fatalf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s: %v", op, mode, seed, o.Resume, err)
 		}
 		if diff := cmp.Diff(want, resumed.contents()); diff != "" {
-			t.Errorf("operation %d, %v %#x, from %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.Resume, diff)
+			t.Errorf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.Resume, diff)
 		}
 		must(t, resumed.Close())
 	}
@@ -87,7 +87,7 @@ func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 		for _, resume := range []string{mark, ""} {
 			resumed.importWithParams("source=p.csv&collection=P&resume="+resume, file)
 			if diff := cmp.Diff(want, documentsByID(t, resumed.DB)); diff != "" || len(want) != 12 {
-				t.Errorf("operation %d, from %q (-uninterrupted +resumed)\n%s", op, resume, diff)
+				t.Errorf("power cut at operation %d, resumed from marker %q: want the same 12 documents (-uninterrupted +resumed)\n%s", op, resume, diff)
 			}
 		}
 		must(t, resumed.Close())

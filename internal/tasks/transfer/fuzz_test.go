@@ -273,7 +273,7 @@ func FuzzImport(f *testing.F) {
 			err = stopped.Err
 		}
 		if fmt.Sprint(err) != fmt.Sprint(resumedErr) {
-			t.Errorf("uninterrupted import returns %v, resumed import %v", err, resumedErr)
+			t.Errorf("the uninterrupted import returned %v and the resumed import %v, want the same error", err, resumedErr)
 		}
 		if uninterrupted.missedAttachment || resumed.missedAttachment {
 			// Skip the comparison, because the databases may rightly differ. If a document occurs
@@ -295,7 +295,7 @@ func wantAllAccountedFor(t testing.TB, tg *importTarget, file []byte, o transfer
 	problemItems := map[int64]bool{}
 	for _, p := range report.Problems {
 		if p.Line < 1 || p.Column < 1 || p.Message == "" {
-			t.Errorf("problem without a position: %+v", p)
+			t.Errorf("problem = %+v, want a line, a column and a message", p)
 		}
 		problemItems[p.Item] = true
 	}
@@ -306,7 +306,7 @@ func wantAllAccountedFor(t testing.TB, tg *importTarget, file []byte, o transfer
 			continue
 		}
 		if c.WrittenCount+c.SkippedCount > c.ReadCount || c.ReadCount > c.WrittenCount+c.SkippedCount+c.ErroredCount {
-			t.Errorf("the counts of %s do not add up: %+v", kind, c)
+			t.Errorf("counts of %s = %+v, want written+skipped <= read <= written+skipped+errored", kind, c)
 		}
 	}
 	mark, err := dump.ParseMark(report.Mark)

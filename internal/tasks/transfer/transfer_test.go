@@ -143,13 +143,13 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	errDiskFull := errors.New("no room")
 	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, errDiskFull }),
 		uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport); !errors.Is(err, errDiskFull) {
-		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+		t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var file bytes.Buffer
 	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+		t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 	}
 	errBroken := errors.New("connection reset")
 	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
@@ -172,7 +172,7 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		err := run(ctx, func([]byte) (int, error) { cancel(); return 0, os.ErrDeadlineExceeded })
 		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "it was canceled") {
-			t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+			t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 		}
 	}
 	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {

@@ -127,7 +127,7 @@ func (fx *fixture) wantEvents(t *testing.T, events, reported string) {
 		t.Errorf("got  %s\nwant %s", got, events)
 	}
 	if got := strings.Join(fx.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
-		t.Errorf("reported %.300q, want %q", got, reported)
+		t.Errorf("reported errors = %.300q, want them to contain %q (or none, if that is empty)", got, reported)
 	}
 }
 
@@ -265,7 +265,7 @@ func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
 	}
 	const want = `{"type":"rookery.documents","timestamp":"2000-01-01T00:00:00.0000000Z","data":{"Subscription":"\"orders\"","Database":"Shop","Items":[{"Item":{"Name":"a"},"Try":1}],"Includes":{"c/1":{}}}}`
 	if fx.bodies[0] != want || fx.bodies[1] != want {
-		t.Errorf("unexpected request bodies %q", fx.bodies)
+		t.Errorf("request bodies = %q, want the first two to equal the test's constant want", fx.bodies)
 	}
 }
 

@@ -56,7 +56,7 @@ func CollectFacts(t testing.TB, db *database.DB) Facts {
 			must(t, err)
 			f.addRevision(&r)
 			if before := newest[lowerID(r.ID)]; before.After(r.LastModified) {
-				t.Errorf("revisions of %s are out of order: one of %s follows one of %s", r.ID, r.LastModified, before)
+				t.Errorf("revisions of %s are out of order: a revision modified at %s follows one modified at %s, want the oldest first", r.ID, r.LastModified, before)
 			}
 			newest[lowerID(r.ID)] = r.LastModified
 		}

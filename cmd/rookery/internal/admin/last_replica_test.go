@@ -27,6 +27,6 @@ func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
 		"  solo: other healthy replicas: none; last proven backup: none",
 	}
 	if !slices.Equal(lines, want) || !slices.Equal(lastReplicaOf, []string{"solo"}) {
-		t.Errorf("describeRemoval() = %q, %q, want the listed lines, and solo as the only last replica", lines, lastReplicaOf)
+		t.Errorf("describeRemoval() = %q, %q, want lines for node A, shop (healthy on B), sick and solo (no other healthy replica), and solo as the only last replica", lines, lastReplicaOf)
 	}
 }

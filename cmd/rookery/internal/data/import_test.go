@@ -14,7 +14,7 @@ import (
 // original command line (1:2).
 func TestImport_ResumeCommandKeepsEachSource(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("the command is quoted for another shell")
+		t.Skip("the expected command has POSIX shell quoting, which Windows does not use")
 	}
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"a/it's.csv", "b/it's.csv"} {

@@ -115,7 +115,7 @@ func TestComplete_SuggestsNamesFieldsAndKeywords(t *testing.T) {
 		t.Helper()
 		word, got := c.complete(t.Context(), text)
 		if diff := cmp.Diff(got, want); diff != "" || !strings.HasSuffix(text, word) {
-			t.Errorf("complete(%q) replaces %q; candidates (-got +want):\n%s", text, word, diff)
+			t.Errorf("complete(%q) replaces %q, want a suffix of the input; candidates (-got +want):\n%s", text, word, diff)
 		}
 	}
 	wantCandidates("fr", "from", "from index")

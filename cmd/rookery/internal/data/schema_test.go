@@ -18,7 +18,7 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 		out, stderr, err := program.Run(t, stdin, args...)
 		if !strings.Contains(out, wantOut) || !strings.Contains(stderr, wantStderr) || (err == nil) != (wantErr == "") ||
 			err != nil && !strings.Contains(err.Error(), wantErr) {
-			t.Errorf("rookery %q: unexpected result: error %v\nstdout: %s\nstderr: %s", args, err, out, stderr)
+			t.Errorf("rookery %q: want the stdout, stderr and error given at this line; got error %v\nstdout: %s\nstderr: %s", args, err, out, stderr)
 		}
 		if strings.Contains(out, "hint") {
 			t.Errorf("rookery %q printed a hint to stdout, want hints only on stderr: %s", args, out)

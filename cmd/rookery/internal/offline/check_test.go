@@ -96,7 +96,7 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 			for _, dir := range []string{dataDir, path.Dir(path.Dir(indexDir)), indexDir} {
 				var out strings.Builder
 				if err := check(&out, vfs.OS(), dir); err != nil || !strings.Contains(out.String(), indexDir+": transaction") {
-					t.Fatalf("check of the undamaged %s: %v\n%s", dir, err, &out)
+					t.Fatalf("check of the undamaged %s = %v, want no error and a line for the index\n%s", dir, err, &out)
 				}
 			}
 			indexPath := strings.TrimPrefix(indexDir, dataDir)

@@ -73,10 +73,10 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 		cmd.SetArgs([]string{filepath.Join(dir, "data"), "--page", page})
 		err := cmd.ExecuteContext(t.Context())
 		if !strings.Contains(out.String(), want) || strings.Contains(out.String(), "catalog") {
-			t.Errorf("page %s: got %q, want %q alone", page, out.String(), want)
+			t.Errorf("page %s: output %q, want it to contain %q and no dump of the catalog", page, out.String(), want)
 		}
 		if err == nil != (wantError == "") || err != nil && !strings.Contains(err.Error(), wantError) {
-			t.Errorf("page %s: got %v, want %q", page, err, wantError)
+			t.Errorf("page %s: error %v, want an error with %q (none if that is empty)", page, err, wantError)
 		}
 	}
 	check("0", "page 0: reserved", "")

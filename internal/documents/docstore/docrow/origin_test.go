@@ -31,7 +31,7 @@ func FuzzDecodeFlags(f *testing.F) {
 			return
 		}
 		if origin.IsZero() == docrow.HasAnyFlag(field, docrow.HasOrigin) || !bytes.HasSuffix(field, docrow.AppendOrigin(nil, origin)) {
-			t.Errorf("%x does not end with its origin %v", field, origin)
+			t.Errorf("field %x has the origin %v; want an origin exactly if HasOrigin is set, encoded at the end of the field", field, origin)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 		rows, _ := tx.Tree("inverted/rows")
 		got, _, err := rows.Get([]byte{0, 0, 0, 0})
 		if err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%v\ngot  %x\nwant %x", err, got, want)
+			t.Errorf("stored record (error: %v) differs from the example in the docs:\ngot  %x\nwant %x", err, got, want)
 		}
 	})
 }
@@ -61,7 +61,7 @@ func TestTerm_SortsLikeItsValue(t *testing.T) {
 			want, _ = compareWithQueryValue(a, b, false)
 		}
 		if comparable && bytes.Compare(x, y) != want {
-			t.Fatalf("%s and %s: %x and %x, want order %d", a.Raw(), b.Raw(), x, y, want)
+			t.Fatalf("the values %s and %s have the terms %x and %x, want terms that compare as %d", a.Raw(), b.Raw(), x, y, want)
 		}
 		if !bytes.Equal(x, y) && bytes.HasPrefix(x, y) {
 			t.Fatalf("the term of %s is a prefix of the term of %s: %x and %x", b.Raw(), a.Raw(), y, x)
@@ -94,7 +94,7 @@ func TestBlock_MatchesASet(t *testing.T) {
 			block = inverted.ChangeBlock(block, removed, added)
 			got, problem := inverted.DecodeBlock(block)
 			if len(want) == 0 != (len(block) == 0) || len(want) > 0 && problem != "" || !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
-				t.Fatalf("%s: got %v, want %v", problem, got, slices.Sorted(maps.Keys(want)))
+				t.Fatalf("block has the problem [%s] and the rows %v; want no problem and the rows %v (an empty block if there are none)", problem, got, slices.Sorted(maps.Keys(want)))
 			}
 		}
 	})

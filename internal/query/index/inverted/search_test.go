@@ -218,7 +218,7 @@ func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Quer
 		ids, total, duplicates := searchIDs(t, r, inverted.Request{Query: q, Order: orders})
 		slices.Sort(ids)
 		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+duplicates {
-			t.Fatalf("%#v\ndocuments (-got +want):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, duplicates)
+			t.Fatalf("%#v\ndocuments (-got +want):\n%s%d rows, want %d, which must also be the number of documents plus the %d duplicates", q, diff, total, wantRows, duplicates)
 		}
 		result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: orders, KeepDuplicates: true})
 		if err != nil {

@@ -45,7 +45,7 @@ func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 				t.Fatal(err)
 			}
 			if found.Total != want {
-				t.Errorf("%s and %s, boxes %t: got %d, want %d", indexedShape, queryShape, boxesOnly, found.Total, want)
+				t.Errorf("indexed shape %s, query shape %s, BoxesOnly %t: %d matches, want %d", indexedShape, queryShape, boxesOnly, found.Total, want)
 			}
 		})
 	}
@@ -164,7 +164,7 @@ func TestSearch_SpatialUnits(t *testing.T) {
 		t.Helper()
 		q := inverted.Spatial{Field: "place", Latitude: 50, Longitude: 8, Radius: radius, Unit: unit}
 		if got := idx.rankedIDs(t, q, inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8}); strings.ReplaceAll(got, "+", "") != want {
-			t.Errorf("%v of unit %d: got %s, want %s", radius, unit, got, want)
+			t.Errorf("radius %v in unit %d: got the documents %s, want %s", radius, unit, got, want)
 		}
 	}
 	// at this latitude, a degree of longitude is 71.5 km or 44.4 miles

@@ -42,7 +42,7 @@ func TestInspector_ExplainsResults(t *testing.T) {
 		root, ok, err := inspector.PathToGroup([]jsondoc.Value{key.Root().At(0)}, 0)
 		must(t, err)
 		if !ok || len(root.Nodes) != 1 || root.Nodes[0].Chosen != -1 {
-			t.Fatalf("the path is missing or has unexpected nodes or results: %+v", root)
+			t.Fatalf("got %+v, want one path: for stored rows with only the root node and no chosen item, for totals with a MapResult sum of 2.5 and a Result sum of 6.5", root)
 		}
 		last := root.Nodes[0].Items[len(root.Nodes[0].Items)-1]
 		itemPath, _, err := inspector.PathToGroup([]jsondoc.Value{key.Root().At(0)}, last.Number)
@@ -105,7 +105,7 @@ func TestInspector_ExplainsTotals(t *testing.T) {
 		must(t, err)
 		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` ||
 			string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
-			t.Errorf("the path is missing or has unexpected nodes or results: %+v", paths)
+			t.Errorf("got %+v, want one path: for stored rows with only the root node and no chosen item, for totals with a MapResult sum of 2.5 and a Result sum of 6.5", paths)
 		}
 		return nil
 	}))

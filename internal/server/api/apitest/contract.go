@@ -327,6 +327,6 @@ func checkRoundTrip(t testing.TB, trip *RoundTrip) {
 		t.Fatal(err)
 	}
 	for _, problem := range c.Check(trip) {
-		t.Errorf("%s %s: %d does not match the route table: %s", trip.Method, trip.Target, trip.Status, problem)
+		t.Errorf("%s %s with status %d does not match the route's description: %s", trip.Method, trip.Target, trip.Status, problem)
 	}
 }

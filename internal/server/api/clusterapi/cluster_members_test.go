@@ -95,7 +95,7 @@ func TestCluster_NodeLifeCycle(t *testing.T) {
 
 	a.Want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
 	a.Want(http.StatusCreated, "POST", "/admin/databases/promote?name=db1&node=B", "")
-	waitForState(a, "B has db1", hasMemberCount(2))
+	waitForState(a, "B is a member of the group of db1", hasMemberCount(2))
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
 	waitForState(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
 	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.

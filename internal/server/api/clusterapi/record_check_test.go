@@ -16,7 +16,7 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	wantRejected := func(record string, status int, want string) {
 		t.Helper()
 		if got := n.Want(status, "PUT", "/admin/databases?name=refused", record).Body; !strings.Contains(got, want) {
-			t.Errorf("%s: got %s, want %q", record, got, want)
+			t.Errorf("%s: got %s, want an error that contains %q", record, got, want)
 		}
 	}
 	wantRejected(`{"Sharding":{"Shards":{"0":{},"1":{}}}}`, http.StatusNotImplemented, "sharding")

@@ -47,7 +47,7 @@ func newWatcher(n *apitest.Node) *watcher {
 	conn.SetReadLimit(4 << 20)
 	n.T.Cleanup(func() { _ = conn.CloseNow() })
 	if _, text, err := conn.Read(n.T.Context()); err != nil || string(text) != `[{"TopologyChange":true,"AggressiveCachingChange":true}]` {
-		n.T.Fatalf("the first message is %s, %v: JVM clients wait for the capabilities message", text, err)
+		n.T.Fatalf("first message = %s (error: %v), want the capabilities message, for which JVM clients wait", text, err)
 	}
 	return &watcher{t: n.T, conn: conn}
 }
@@ -116,7 +116,7 @@ func (w *watcher) read(ctx context.Context) error {
 	}
 	var list []notification
 	if err := json.Unmarshal(text, &list); err != nil || len(list) == 0 {
-		return fmt.Errorf("%w: %q", errors.Join(err, errors.New("not an array of messages")), text)
+		return fmt.Errorf("%w: %q", errors.Join(err, errors.New("the message is not a non-empty array of notifications")), text)
 	}
 	for _, m := range list {
 		w.received = append(w.received, m.String())
@@ -328,7 +328,7 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 		w.send(text)
 		got, reason := w.readUntilClosed()
 		if got != status || !strings.Contains(reason, substring) || len(w.received) > 0 {
-			t.Errorf("%.80s: closed with %v %q after notifications %q, want the expected status and reason, and no notifications", text, got, reason, w.received)
+			t.Errorf("%.80s: closed with %v %q after notifications %q, want the status and reason passed to wantClosed, and no notifications", text, got, reason, w.received)
 		}
 	}
 	policy := websocket.StatusPolicyViolation
@@ -372,7 +372,7 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	w.readUntil("Confirm 4097")
 	w.send(`{"CommandId":4098,"Command":"watch-doc","Param":"users/x"}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
-		t.Errorf("unexpected close status %v or reason %q", status, reason)
+		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
 	}
 }
 
@@ -395,7 +395,7 @@ func TestChanges_DisconnectSlowClient(t *testing.T) {
 	n.Put("a", "")
 	fast.wantNotifications("Put a of @empty at A:1")
 	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
-		t.Errorf("unexpected close status %v or reason %q", status, reason)
+		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
 	}
 	for _, m := range slow.received {
 		if strings.HasPrefix(m, "Put a of") {
@@ -433,7 +433,7 @@ func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	w.runCommand("watch-docs")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
-		t.Errorf("unexpected close status %v or reason %q", status, reason)
+		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...).WantError(t, "DatabaseDisabledException", "db1")
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)

@@ -22,7 +22,7 @@ func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 		resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id="+id, body)
 		resp.WantField(t, wantStatus, "Status")
 		if _, text, _ := strings.Cut(resp.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, wantDocumentPrefix) {
-			t.Errorf("%s: got %s, want %s", body, text, wantDocumentPrefix)
+			t.Errorf("%s: ModifiedDocument = %s, want the prefix %s", body, text, wantDocumentPrefix)
 		}
 		return resp
 	}
@@ -132,10 +132,10 @@ func TestPatch_ReadsAndWritesOtherDocuments(t *testing.T) {
 	}, `\n`)+`"}}`)
 	resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 	if want := `"b":9007199254740993,"none":null`; !strings.Contains(resp.Body, want) {
-		t.Errorf("got %s, want %s", resp.Body, want)
+		t.Errorf("got %s, want it to contain %s", resp.Body, want)
 	}
 	if want := `"again":1,"second":true,"gone":[true,null,false],"meta":["a","As","number","b"],"exchange":[3,null]`; !strings.Contains(resp.Body, want) {
-		t.Errorf("got %s, want %s", resp.Body, want)
+		t.Errorf("got %s, want it to contain %s", resp.Body, want)
 	}
 	createdID, _ := resp.Get(t, "Results", 0, "made").(string)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+createdID, "").WantField(t, 1.0, "Results", 0, "w")
@@ -153,7 +153,7 @@ func TestJSONPatch_AppliesOperationsAtomically(t *testing.T) {
 	resp.WantField(t, "Patched", "Results", 0, "PatchStatus")
 	resp.WantField(t, "DocumentDoesNotExist", "Results", 1, "PatchStatus")
 	if want := `"ModifiedDocument":{"v":9007199254740993,"l":[0,1],"w":9007199254740993,`; !strings.Contains(resp.Body, want) {
-		t.Errorf("got %s, want %s", resp.Body, want)
+		t.Errorf("got %s, want it to contain %s", resp.Body, want)
 	}
 	wantError := func(status int, class, operations string) {
 		t.Helper()
@@ -184,12 +184,12 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	got.WantField(t, resp.Get(t, "ChangeVector"), "Results", 0, "@metadata", "@change-vector")
 	runPatch(http.StatusOK, "a", `const s = timeseries(this, 'hr'); this.all = s.get().map((e) => e.Value); this.one = s.get('2024-01-02')[0]; this.count = s.getStats().Count`)
 	if want, got := `"all":[60,61],"one":{"Timestamp":"2024-01-02T00:00:00.0000000Z","Value":61,"Values":[61,1.5]},"count":2`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
-		t.Errorf("got %s, want %s", got.Body, want)
+		t.Errorf("got %s, want it to contain %s", got.Body, want)
 	}
 	runPatch(http.StatusOK, "a", `timeseries(this, 'HR').delete(null, '2024-01-01'); timeseries(this, 'INC:Visits').increment(5); timeseries('a', 'INC:Visits').increment('2024-01-01', 2)`)
 	runPatch(http.StatusOK, "a", `this.left = [timeseries(this, 'HR').getStats().Count, timeseries(this, 'INC:Visits').get().map((e) => e.Value), timeseries(this, 'none').get()]`)
 	if want, got := `"left":[1,[2,5],[]]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
-		t.Errorf("got %s, want %s", got.Body, want)
+		t.Errorf("got %s, want it to contain %s", got.Body, want)
 	}
 	runPatch(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "no date")
 	runPatch(http.StatusInternalServerError, "a", `const s = timeseries(this, 'HR'); s.append('2024-01-05', 1); s.get()`).WantError(t, "JavaScriptException", "before you change it")
@@ -198,7 +198,7 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 		WantField(t, "likes", "ModifiedDocument", "@metadata", "@counters", 0)
 	runPatch(http.StatusOK, "a", `this.likes.push(counter(this, 'likes')); deleteCounter(this, 'likes'); this.likes.push(counter(this, 'likes')); incrementCounter(this, 'likes', 2)`)
 	if want, got := `"likes":[6,null,6,null]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
-		t.Errorf("got %s, want %s", got.Body, want)
+		t.Errorf("got %s, want it to contain %s", got.Body, want)
 	}
 	runPatch(http.StatusOK, "a", `this.likes = counter(this, 'likes')`).WantField(t, 2.0, "ModifiedDocument", "likes")
 

@@ -162,7 +162,7 @@ func TestHead_ReturnsSameHeadersAsGet(t *testing.T) {
 		get, head := n.Want(status, "GET", path, "").Header, n.Want(status, "HEAD", path, "").Header
 		for _, name := range []string{"Content-Length", "Content-Type", "ETag"} {
 			if get.Get(name) != head.Get(name) || name == "Content-Length" && head.Get(name) == "" {
-				t.Errorf("HEAD %s: %s is %q, and %q for GET", path, name, head.Get(name), get.Get(name))
+				t.Errorf("HEAD %s: %s = %q, want %q as for GET (and Content-Length must be present)", path, name, head.Get(name), get.Get(name))
 			}
 		}
 	}

@@ -20,12 +20,12 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if empty := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); empty.Body != "null" {
-		t.Errorf("unexpected revisions response: %s", empty.Body)
+		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
 	configured := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
 	if index, _ := configured.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("unexpected revisions response: %s", configured.Body)
+		t.Errorf("response = %s, want the response that this test's doc comment describes", configured.Body)
 	}
 	n.Want(http.StatusOK, "GET", revisionsPath+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
 	var vectors []string
@@ -79,7 +79,7 @@ func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	atDate.WantField(t, 1.0, "Results", 0, "v")
 	empty := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
 	if empty.Body != `{"Results":[]}` {
-		t.Errorf("unexpected revisions response: %s", empty.Body)
+		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
 	}
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
 	bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?pageSize=5", "")
@@ -164,7 +164,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	resp.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
 	resp.WantField(t, "a", "RevisionIncludes", 0, "Id")
 	if list, _ := resp.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
-		t.Errorf("unexpected revisions response: %s", resp.Body)
+		t.Errorf("response = %s, want the response that this test's doc comment describes", resp.Body)
 	}
 	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", resp.Header.Get("ETag"))
 	const later = "2100-01-01T00:00:00.0000000Z"
@@ -172,7 +172,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	dated.WantField(t, later, "RevisionIncludes", 0, "Before")
 	dated.WantField(t, 2.0, "RevisionIncludes", 0, "Revision", "v")
 	if empty := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(empty.Body, `"RevisionIncludes":[]}`) {
-		t.Errorf("unexpected revisions response: %s", empty.Body)
+		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
 }

@@ -157,7 +157,7 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	// once it reads.
 	n.WantSockets(0)
 	if _, err := io.Copy(io.Discard, stalled); err != nil && !strings.Contains(err.Error(), "reset") {
-		t.Errorf("the connection was not closed: %v", err)
+		t.Errorf("reading the stalled client's connection: %v, want it closed or reset by the server", err)
 	}
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=after", `{}`)
 }
@@ -188,7 +188,7 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
-		t.Errorf("the feed ended with an unexpected close status: %v", err)
+		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
 	}
 	n.WantSockets(0)
 }
@@ -207,7 +207,7 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("the feed ended with an unexpected close status: %v", err)
+		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
 	}
 	n.WantSockets(0)
 }

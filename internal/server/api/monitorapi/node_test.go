@@ -211,7 +211,7 @@ func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 		}
 		listed, _ := n.Want(http.StatusOK, "GET", path+query, "").Get(t, "Files").([]any)
 		if len(listed) != len(files) {
-			t.Errorf("%s has %d files, and lists %d", path, len(files), len(listed))
+			t.Errorf("%s: the archive has %d files, but list=true names %d; want the same number", path, len(files), len(listed))
 		}
 		for _, name := range want {
 			if _, ok := files[name]; !ok {

@@ -29,7 +29,7 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 		for ; !hostileDone.Load(); succeeded++ {
 			if resp := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); resp.Status != http.StatusOK ||
 				!strings.Contains(resp.Body, `"TotalResults":1,`) {
-				t.Errorf("concurrently with hostile queries: status %d: %s", resp.Status, resp.Body)
+				t.Errorf("an ordinary query during the hostile queries returned status %d: %s, want 200 and 1 result", resp.Status, resp.Body)
 				break
 			}
 		}

@@ -32,7 +32,7 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 		resp.WantField(t, float64(len(want)), "TotalResults")
 		rows, _ := resp.Get(t, "Results").([]any)
 		if len(rows) != len(want) {
-			t.Fatalf("%s: wrong number of results in %s", query, resp.Body)
+			t.Fatalf("%s: response = %s, want exactly one result for each expected entry", query, resp.Body)
 		}
 		for i, row := range rows {
 			row, _ := row.(map[string]any)

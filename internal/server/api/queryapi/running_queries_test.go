@@ -38,7 +38,7 @@ func TestRunningQueries_ListAndKill(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if got := waitForRunning(n, 0).Body; got != `{"Results":[]}` {
-		t.Errorf("no query is running, but got %s", got)
+		t.Errorf("running queries = %s, want an empty list", got)
 	}
 	response := n.StartBlockedQuery()
 	listed := waitForRunning(n, 1)
@@ -55,7 +55,7 @@ func TestRunningQueries_ListAndKill(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", killPath+id, "")
 	resp := <-response
 	if resp.Status != http.StatusInternalServerError {
-		t.Errorf("the killed query returned status %d: %s", resp.Status, resp.Body)
+		t.Errorf("the killed query returned status %d, want 500: %s", resp.Status, resp.Body)
 	}
 	resp.WantError(t, "RavenException", "query "+id+" was killed")
 	waitForRunning(n, 0)
@@ -115,10 +115,10 @@ func TestRunningQueries_LiveFeed(t *testing.T) {
 	n := apitest.StartWithFastFeeds(t)
 	nextMessage := n.OpenSocket("/debug/queries/running/live")
 	if got := nextMessage(); got != `{"Results":[]}` {
-		t.Errorf("no query is running, but got %s", got)
+		t.Errorf("running queries = %s, want an empty list", got)
 	}
 	if got := n.OpenSocket(runningPath + "/live")(); got != `{"Results":[]}` {
-		t.Errorf("no query is running in db1, but got %s", got)
+		t.Errorf("running queries of db1 = %s, want an empty list", got)
 	}
 	response := n.StartBlockedQuery()
 	apitest.ReadUntil(nextMessage, `"Query":"from Users where Name = $name"`)

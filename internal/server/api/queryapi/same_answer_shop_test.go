@@ -171,7 +171,7 @@ func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 		t.Fatalf("%s: %v: %s", text, err, body)
 	}
 	if resp.IsStale {
-		t.Fatalf("%s: the results are stale", text)
+		t.Fatalf("%s: IsStale = true, want false after waiting for non-stale results", text)
 	}
 	got := shoptest.Got{Rows: resp.Results, Total: resp.TotalResults}
 	for id := range maps.Keys(resp.Includes) {

@@ -52,7 +52,7 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	}
 	select {
 	case <-client.expired:
-		t.Fatal("the stream was aborted too soon")
+		t.Fatal("the stream was aborted after 4 MiB of writes, want it open below the limit of 16 MiB")
 	default:
 	}
 	for range 40 {
@@ -61,7 +61,7 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	select {
 	case <-client.expired:
 	default:
-		t.Fatal("the stream was not aborted")
+		t.Fatal("the stream is still open after 44 MiB of writes, want it aborted above the limit of 16 MiB")
 	}
 	if abortErr, _ := (<-panicValue).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
 		t.Errorf("the handler ended with %v, want ErrAbortHandler", abortErr)

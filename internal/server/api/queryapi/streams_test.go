@@ -58,7 +58,7 @@ func TestStreams_SelectAndFormatDocuments(t *testing.T) {
 	resp := n.Want(http.StatusOK, "GET", streamsPath+"/docs?startsWith=users/", "")
 	resp.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
 	if !strings.HasPrefix(resp.Body, `{"Results":[{`) || !strings.HasSuffix(resp.Body, `}]}`) {
-		t.Errorf("some clients expect the brackets at fixed positions: %s", resp.Body)
+		t.Errorf("stream = %s, want nothing before or after the Results array but the braces, because some clients expect its brackets at fixed positions", resp.Body)
 	}
 	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
 		t.Errorf("as CSV: got %q, want %q", got, want)

@@ -78,7 +78,7 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 		return uses != nil && uses.Records[id].Value != nil
 	}
 	if lastUsed() == nil || !isUseRecorded() {
-		t.Error("the key's use was not recorded")
+		t.Error("after the key was used, want LastUsed set and a record of the use in the cluster state")
 	}
 	if record := string(n.Server.Cluster().State().Security("api-key").Records[id].Value); strings.Contains(record, strings.Split(key, "-")[2]) {
 		t.Error("the cluster state contains the key's secret")
@@ -318,7 +318,7 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 			_, _, err = feed.Read(ctx)
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("the feed outlives %s", credential)
+			t.Fatalf("the feed is still open after %s has ended, want it closed by the server", credential)
 		}
 	}
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)

@@ -116,7 +116,7 @@ func TestBackups_RejectInvalidDefinitionsAndRunWithoutTask(t *testing.T) {
 	}
 	n.Want(http.StatusNotFound, "POST", putBackupPath, `{"TaskId":99,`+rareSchedule+`}`)
 	if version := n.Server.Cluster().State().ClusterVersion(); version != 1 {
-		t.Errorf("rejected requests raised the cluster version to %d", version)
+		t.Errorf("cluster version after rejected requests = %d, want it unchanged at 1", version)
 	}
 	tested := n.Want(http.StatusOK, "POST", backupsPath+"/test", `{`+rareSchedule+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
 	tested.WantField(t, nil, "Targets", 0, "Error")

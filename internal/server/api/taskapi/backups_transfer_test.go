@@ -21,7 +21,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	importAndWantNote := func(db, file, note string) {
 		t.Helper()
 		if report := n.Want(http.StatusOK, "POST", "/databases/"+db+"/smuggler/import", file).Body; !strings.Contains(report, note) {
-			t.Errorf("got %s, want %q", report, note)
+			t.Errorf("import report = %s, want a note with %q", report, note)
 		}
 	}
 	// Put the key itself into the file, as an export from RavenDB has it.

@@ -90,7 +90,7 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 		t, n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouseConnection, "=hunter2", "=a;hunter2", 1))).
 		WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
-		t.Errorf("rejected requests raised the cluster version to %d", v)
+		t.Errorf("cluster version after rejected requests = %d, want it unchanged at state.FirstVersion", v)
 	}
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouseConnection)
 	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t,
@@ -174,7 +174,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		t.Helper()
 		read := wantNoSecret(t, n.Want(http.StatusOK, "GET", record, ""))
 		if !strings.Contains(read.Body, from) {
-			t.Fatalf("%s is not in %s", from, read.Body)
+			t.Fatalf("the text to replace, %s, is not in the record %s", from, read.Body)
 		}
 		n.Want(status, "PUT", record, strings.Replace(read.Body, from, to, 1), "ETag", read.DatabaseRecordETag(t))
 		stored, _ = n.Server.Cluster().State().Database("db1")
@@ -192,7 +192,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	replaceInRecord(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
 	after := replaceInRecord(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("tasks and connection strings after writing the record back = %s, want them unchanged: %s", got, want)
 	}
 	read := n.Want(http.StatusOK, "GET", record, "")
 	read.WantField(t, "old", "SqlEtls", 1, "Name")
@@ -214,7 +214,7 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	for _, want := range []string{"was imported disabled", "already exists"} {
 		if result := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(result.Body, want) {
-			t.Errorf("got %s, want %q", result.Body, want)
+			t.Errorf("import report = %s, want a note with %q", result.Body, want)
 		}
 	}
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")

@@ -47,7 +47,7 @@ func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...stri
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" || resp.Applied != wantApplied {
-		n.T.Fatalf("unexpected plan: Applied = %v, changes (-want +got):\n%s", resp.Applied, diff)
+		n.T.Fatalf("Applied = %v, want the argument wantApplied of this call; changes (-want +got):\n%s", resp.Applied, diff)
 	}
 	return resp.Plan
 }

@@ -38,7 +38,7 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	wantRejected(`{"Query":"from Orders","Webhook":{"Address":"http://127.0.0.1:1"}}`, "BadRequestException", "Webhook.Url: is empty")
 	wantRejected(`{"Query":"from Orders","Webhook":{"Url":"ftp://127.0.0.1"}}`, "BadRequestException", "not an http or https URL")
 	if got := n.Server.Cluster().State().ClusterVersion(); got != state.FirstVersion {
-		t.Errorf("rejected requests raised the cluster version to %d", got)
+		t.Errorf("cluster version after rejected requests = %d, want it unchanged at state.FirstVersion", got)
 	}
 
 	const name = "Big / 100% <b>🐦"
@@ -129,7 +129,7 @@ func TestSubscriptions_ConcurrentUpdatesAreNotLost(t *testing.T) {
 		updates.Go(func() {
 			body := fmt.Sprintf(`{"Name":"a","Query":"from Orders","CreateNew":true,%q:%#v}`, property, value)
 			if resp := n.Do("POST", apitest.SubscriptionsPath+"/update", body); resp.Status != http.StatusOK {
-				t.Errorf("%s: status %d: %s", body, resp.Status, resp.Body)
+				t.Errorf("%s: status %d, want 200: %s", body, resp.Status, resp.Body)
 			}
 		})
 	}

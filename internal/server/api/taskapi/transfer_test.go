@@ -443,7 +443,7 @@ func TestTransfer_IncludesDeletedRanges(t *testing.T) {
 	const kinds = "operateOnTypes=Documents,TimeSeries,TimeSeriesDeletedRanges"
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none&"+kinds, "").Body
 	if want := `{"Id":"users/1","Collection":"@empty","Name":"hr","From":1704067320000,"To":`; !strings.Contains(file, want) {
-		t.Errorf("%s is not in %s", want, file)
+		t.Errorf("want the deleted range %s in the export %s", want, file)
 	}
 	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
 	entries := func(db string) (lines []string) {

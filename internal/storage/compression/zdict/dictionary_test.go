@@ -75,10 +75,10 @@ func TestCopies_AreSealed(t *testing.T) {
 	}
 	var sealedErr *zdict.SealedError
 	if _, err := zdict.DecodeCopies(sealed, nil); !errors.As(err, &sealedErr) || !sealedErr.Sealed || fault.Of(err) != fault.Forbidden {
-		t.Errorf("sealed file without a key: got %v, want *SealedError", err)
+		t.Errorf("sealed file without a key: got %v, want *SealedError with Sealed set, of kind Forbidden", err)
 	}
 	if _, err := zdict.DecodeCopies(plaintext, xorSealer{key: 0x5a}); !errors.As(err, &sealedErr) || sealedErr.Sealed {
-		t.Errorf("unencrypted file with a key: got %v, want *SealedError", err)
+		t.Errorf("unencrypted file with a key: got %v, want *SealedError with Sealed false", err)
 	}
 	if _, err := zdict.DecodeCopies(sealed, xorSealer{key: 0x5b}); fault.Of(err) != fault.Corrupt {
 		t.Errorf("another key: got %v, want corrupt", err)

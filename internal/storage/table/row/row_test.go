@@ -37,7 +37,7 @@ func TestRow_RoundTrips(t *testing.T) {
 			}
 		}
 		if r.FieldBytes() != total || len(r.Bytes()) != len(b)-len(before)-len(after) {
-			t.Fatalf("got %d bytes of fields in %d, want %d", r.FieldBytes(), len(r.Bytes()), total)
+			t.Fatalf("got %d bytes of fields in a row of %d bytes, want %d bytes of fields, and a row of exactly the bytes that Append wrote", r.FieldBytes(), len(r.Bytes()), total)
 		}
 	})
 }
@@ -86,7 +86,7 @@ func TestRow_MatchesDocumentedFormat(t *testing.T) {
 	}
 	got := row.Append(nil, 2, []byte("users/1"), []byte("Users/1"), []byte{0, 0, 0, 0, 0, 0, 0, 9})
 	if diff := cmp.Diff(hex.Dump(got), hex.Dump(want)); diff != "" {
-		t.Errorf("the example in docs/format/table.md differs from the encoding (-code +page):\n%s", diff)
+		t.Errorf("the example in docs/format/table.md differs from the encoding (-code +document):\n%s", diff)
 	}
 }
 

@@ -387,7 +387,7 @@ func TestKey_EncryptsAllFilesAndRejectsWrongKey(t *testing.T) {
 	for key, want := range map[*Key]string{nil: "no key was given", otherKey: "wrong key"} {
 		c := must(List(t.Context(), s, key))
 		if len(c.Backups) > 0 || len(c.Unreadable) != 4 || !strings.Contains(c.Unreadable[0].Err.Error(), want) {
-			t.Errorf("got %+v, want %q", c.Unreadable, want)
+			t.Errorf("Unreadable = %+v, want all 4 metadata files, the first with an error that contains %q", c.Unreadable, want)
 		}
 	}
 	var got [KeyBytes]byte

@@ -61,7 +61,7 @@ func TestDefinition_RejectsInvalidWithHint(t *testing.T) {
 			err = task.ValidateSchedule()
 		}
 		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
-			t.Errorf("%s: got %v, want %s", properties, err, want)
+			t.Errorf("%s: got %v, want an error of kind Invalid that quotes no secret and contains: %s", properties, err, want)
 		}
 	}
 }

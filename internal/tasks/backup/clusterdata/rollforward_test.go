@@ -112,7 +112,7 @@ func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
 	f.capture()
 	got, notes := f.restoreAndRollForward(clusterdata.ApplyOptions{DB: db})
 	if want := "emails/1 rvn-atomic/orders/1 rvn-atomic/users/1"; got != want || len(notes) > 0 {
-		t.Errorf("got %q with notes %q, want %q", got, notes, want)
+		t.Errorf("restored keys = %q, notes = %q; want %q and no notes", got, notes, want)
 	}
 	if documents := backuptest.Digest(t, db); len(documents) != 2 {
 		t.Errorf("got %v, want users/1 and orders/1", documents)

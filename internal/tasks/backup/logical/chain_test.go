@@ -144,7 +144,7 @@ func TestWrite_RequiresFullBackup(t *testing.T) {
 		disrupt(c)
 		_, err := c.tryBackUp()
 		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), reason) {
-			t.Errorf("got %v, want %q", err, reason)
+			t.Errorf("got %v, want an error that contains %q", err, reason)
 		}
 		c.point, c.files = logical.Point{}, nil
 		c.backUp()
@@ -263,7 +263,7 @@ func TestRestore_RejectsInvalidChain(t *testing.T) {
 	wantRestoreError := func(want string, files ...[]byte) {
 		t.Helper()
 		if _, err := restoreFiles(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+			t.Errorf("got %v, want an error that contains %q", err, want)
 		}
 	}
 	wantRestoreError("file 1 of the backup: it is an incremental backup", first)
@@ -290,7 +290,7 @@ func TestWrite_OutputCanBeImported(t *testing.T) {
 	stats, err := db.Stats()
 	if got := stats.Documents; err != nil || len(report.Notes) > 0 ||
 		(logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
-		t.Errorf("the import gave %+v with notes %q, want %+v: %v", got, report.Notes, result.Counts, err)
+		t.Errorf("the import gave %+v with notes %q, want the counts %+v and no notes (error of Stats: %v)", got, report.Notes, result.Counts, err)
 	}
 	backuptest.Equal(t, backuptest.ClusterDigest(t, cluster, "copy"), backuptest.ClusterDigest(t, c.src.Cluster, "shop"))
 }

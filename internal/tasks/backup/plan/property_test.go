@@ -42,7 +42,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.RestorePath) stora
 		end--
 	}
 	if reached < end || end < p.Documents.End.Tx || len(p.Documents.Parts) != len(p.Backups) {
-		t.Fatalf("the path to %v ends at %d, with files up to %d, from a snapshot of %d", p.Point, end, reached, p.Documents.End.Tx)
+		t.Fatalf("the path to %v ends at transaction %d, with log files up to %d, from a snapshot at %d; want snapshot <= end <= log files, and one part per backup", p.Point, end, reached, p.Documents.End.Tx)
 	}
 	for i, f := range p.Cluster {
 		if f.Tx > p.Log.UpTo || f.Delta != (i > 0) || i > 0 && f.Previous != p.Cluster[i-1].Index {

@@ -109,7 +109,7 @@ func TestFiles_RestoresTheDatabase(t *testing.T) {
 	result, err := restore.Files(t.Context(), target, p, nil, disk, "copy", func(p restore.Progress) { last = p })
 	must(t, err)
 	if result.Point.Tx != p.Point.Tx || last != result.Progress || last.Files != len(p.Objects()) || last.Bytes != last.TotalBytes {
-		t.Errorf("result %+v, last progress %+v, want %v in %d files", result, last, p.Point, len(p.Objects()))
+		t.Errorf("result %+v, last progress %+v, want the point %v, and all bytes of %d files counted as read in both", result, last, p.Point, len(p.Objects()))
 	}
 	restored := backuptest.Open(t, disk.AfterCrash(memfs.SyncedOnly, 0), "Shop", func(o *database.Options) { o.Dir = "copy" })
 	backuptest.Equal(t, backuptest.ExactDigest(t, restored), backuptest.ExactDigest(t, db))

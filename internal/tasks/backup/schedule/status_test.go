@@ -77,7 +77,7 @@ func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
 	reportLog(&s, "/a", 10, 0, false)
 	wantUnprotected(t, "between two saves", s.Extrapolate(atMinute(11), false), 11)
 	if got := s.Extrapolate(atMinute(11), false).Targets[0].Error; got != "" {
-		t.Errorf("got the error %q for a status that was just saved", got)
+		t.Errorf("the target of a status that was just saved has the error %q, want none", got)
 	}
 	wantUnprotected(t, "after the owner was lost", s.Extrapolate(atMinute(30), true), 30)
 	reportLog(&s, "/a", 40, 40, true)

@@ -239,7 +239,7 @@ func (f *fixture) shipCluster() {
 	var data bytes.Buffer
 	delta := f.clusterMark != nil
 	if f.clusterMark = must(clusterdata.Capture(f.clusterSource(), f.clusterMark, 0, &data)); f.clusterMark.Index() == f.clusterIndex {
-		f.t.Fatal("the cluster has not changed")
+		f.t.Fatal("shipCluster has nothing to ship, want a change to the cluster since its last call")
 	}
 	file, b, err := f.timeline.PackCluster(archive.ClusterFile{
 		Index: f.clusterMark.Index(), Previous: f.clusterIndex, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,

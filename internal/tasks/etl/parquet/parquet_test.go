@@ -132,7 +132,7 @@ func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 		t.Errorf("got %v, want the second document refused", err)
 	}
 	if _, err := parquet.New(newOptions(dir, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
-		t.Errorf("got %v, want the types listed", err)
+		t.Errorf("New() with an unknown column type = %v, want an error that lists the valid types", err)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 
 	b.Changes[1].Rows[0].Partitions[0].Value = strings.Repeat("x", 300)
 	if _, err := d.Render(b); !strings.Contains(fmt.Sprint(err), "255 bytes") {
-		t.Errorf("got %v, want a refusal", err)
+		t.Errorf("Render() with a long partition value = %v, want an error about the limit of 255 bytes", err)
 	}
 }
 

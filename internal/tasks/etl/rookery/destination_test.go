@@ -57,7 +57,7 @@ func testRepeatIsIdempotent(db *testDatabase) {
 		must(t, o.send("3", nonReplacing, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
 	}
 	if got := db.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
-		t.Errorf("contents after a change that replaces nothing:\n%s", got)
+		t.Errorf("after a change that replaces nothing, want o/10/eu/lines/1 and one document whose ID adds a hash to that, got:\n%s", got)
 	}
 }
 

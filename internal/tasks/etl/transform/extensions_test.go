@@ -44,7 +44,7 @@ func TestApply_SendsAttachmentsCountersAndSeries(t *testing.T) {
 	opened, err := sqlTask.lastResult.Change.Rows[0].Blobs["f"].Open()
 	must(t, err)
 	if text, err := io.ReadAll(opened); string(text) != "one" || err != nil || opened.Close() != nil {
-		t.Errorf("attachment content = %q, %v; want one", text, err)
+		t.Errorf("attachment content = %q, %v; want \"one\" and no error", text, err)
 	}
 
 	const body = `Orders{"a":1,"@metadata":{"@collection":"Orders"}}`

@@ -42,7 +42,7 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		for _, def := range []etldef.Definition{ravenDef, sqlDef, kafkaDef} {
 			fast, slow := s.newTask(def, ordersTransform(source)), s.newTask(def, ordersTransform(source+"\n;;void 0"))
 			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
-				t.Fatalf("%s: HasFastPath() = %t, want the value in the table, and false with a suffix", source, fast.HasFastPath())
+				t.Fatalf("%s: HasFastPath() = %t; want the value listed for this script, and false once the no-op suffix is appended", source, fast.HasFastPath())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				for row, err := range fast.cursor.Read(tx) {

@@ -206,7 +206,7 @@ func (s suite) testFailedPuts() {
 	short := objstore.Bytes(Random(2, 100000))
 	short.Size++
 	if err := s.target.Put(s.Context(), "short", short, time.Time{}); err == nil {
-		s.Error("content that ends early was stored")
+		s.Error("Put of content that is shorter than its Size succeeded, want an error")
 	}
 	ctx, cancel := context.WithCancel(s.Context())
 	cancel()
