@@ -36,13 +36,13 @@ func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 			URLs: []string{rookerytest.URL(t, node)}, CacheBytes: cacheBytes, HTTPClient: &http.Client{Transport: counter},
 		})
 		putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
-		check := func(name string) {
+		check := func(wantName string) {
 			t.Helper()
-			if u := load[user](t, store.Session(), "users/1"); u.Name != name {
-				t.Errorf("loaded %q, want %q", u.Name, name)
+			if u := load[user](t, store.Session(), "users/1"); u.Name != wantName {
+				t.Errorf("loaded %q, want %q", u.Name, wantName)
 			}
 			rows, err := client.All(client.Query[user](t.Context(), store.Session(), "from Users where id() = 'users/1'"))
-			if err != nil || len(rows) != 1 || rows[0].Name != name {
+			if err != nil || len(rows) != 1 || rows[0].Name != wantName {
 				t.Errorf("Query = %v, %v, want one user with the current name", rows, err)
 			}
 		}

@@ -203,20 +203,20 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 			t.Errorf("SaveChanges after %s = %v, want nil", description, err)
 		}
 	}
-	likes, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
-	checkSaveAfter("a new counter", func() error { return likes.Increment("likes", 1) })
-	checkSaveAfter("an increment", func() error { return likes.Increment("likes", 1) })
+	counters, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
+	checkSaveAfter("a new counter", func() error { return counters.Increment("likes", 1) })
+	checkSaveAfter("an increment", func() error { return counters.Increment("likes", 1) })
 	checkSaveAfter("a new series, and counters around it", func() error {
-		return errors.Join(likes.Increment("views", 1), rates.Append(now, 60), likes.Delete("likes"))
+		return errors.Join(counters.Increment("views", 1), rates.Append(now, 60), counters.Delete("likes"))
 	})
 	checkSaveAfter("deleting a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
 	checkSaveAfter("IncrementNow", func() error {
-		_, err := likes.IncrementNow(t.Context(), "new", 3)
+		_, err := counters.IncrementNow(t.Context(), "new", 3)
 		return err
 	})
 
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
-	must(t, likes.Increment("newer", 1))
+	must(t, counters.Increment("newer", 1))
 	must(t, s.SaveChanges(t.Context()))
 	u.Age++
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
@@ -280,8 +280,8 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	}
 	must(t, rates.Delete(at(3), time.Time{}))
 	must(t, rates.AppendEntries(client.Entry{At: at(9), Values: []float64{99}, Tag: "watches/1"}))
-	total := s.TimeSeries("users/1", "INC:Steps")
-	must(t, errors.Join(total.Increment(at(0), 2), total.Increment(at(0), 3)))
+	incremental := s.TimeSeries("users/1", "INC:Steps")
+	must(t, errors.Join(incremental.Increment(at(0), 2), incremental.Increment(at(0), 3)))
 	must(t, s.SaveChanges(t.Context()))
 
 	readRange := func(ts client.TimeSeries, from, to time.Time) []client.Entry {
@@ -296,8 +296,8 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 		{At: at(9), Values: []float64{99}, Tag: "watches/1"},
 	})
 	wantEqual(t, len(readRange(rates, time.Time{}, at(1))), 2)
-	if sum := readRange(total, time.Time{}, time.Time{}); len(sum) != 1 || !slices.Equal(sum[0].Values, []float64{5}) {
-		t.Errorf("incremental series = %v, want one entry with the value 5", sum)
+	if entries := readRange(incremental, time.Time{}, time.Time{}); len(entries) != 1 || !slices.Equal(entries[0].Values, []float64{5}) {
+		t.Errorf("incremental series = %v, want one entry with the value 5", entries)
 	}
 	wantEqual(t, len(readRange(s.TimeSeries("users/1", "none"), at(0), at(1))), 0)
 
@@ -361,7 +361,7 @@ func TestRevisions_KeptByPolicyOrOnRequest(t *testing.T) {
 	_, ok, err = client.RevisionAt[user](t.Context(), s, "A:999999-AAAAAAAAAAAAAAAAAAAAAA")
 	must(t, err)
 	wantEqual(t, ok, false)
-	kept, err := client.All(client.Revisions[user](t.Context(), s, "users/2"))
+	requestedRevisions, err := client.All(client.Revisions[user](t.Context(), s, "users/2"))
 	must(t, err)
-	wantEqual(t, len(kept), 1)
+	wantEqual(t, len(requestedRevisions), 1)
 }

@@ -111,13 +111,13 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 
 // runUnderLoad calls action five times during concurrent reads and writes, none of which may fail.
 // After each call, it waits for 20 requests to complete.
-func runUnderLoad(t *testing.T, store *client.Store, step func()) {
+func runUnderLoad(t *testing.T, store *client.Store, action func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	defer stop()
-	progress := make(chan struct{})
+	requestDone := make(chan struct{})
 	for i := range 8 {
 		workers.Go(func() {
 			for ctx.Err() == nil {
@@ -125,16 +125,16 @@ func runUnderLoad(t *testing.T, store *client.Store, step func()) {
 					t.Errorf("a request failed: %v", err)
 				}
 				select {
-				case progress <- struct{}{}:
+				case requestDone <- struct{}{}:
 				default:
 				}
 			}
 		})
 	}
 	for range 5 {
-		step()
+		action()
 		for range 20 {
-			<-progress
+			<-requestDone
 		}
 	}
 }

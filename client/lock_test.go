@@ -185,7 +185,7 @@ func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 func TestLock_IsMutuallyExclusiveUnderContention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)
-		var holders, fence atomic.Int64
+		var holders, lastFence atomic.Int64
 		var wg sync.WaitGroup
 		for _, p := range []*process{p1, p2, p1, p2, p1, p2} {
 			wg.Go(func() {
@@ -194,7 +194,7 @@ func TestLock_IsMutuallyExclusiveUnderContention(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if holders.Add(1) != 1 || fence.Swap(l.Fence()) >= l.Fence() {
+				if holders.Add(1) != 1 || lastFence.Swap(l.Fence()) >= l.Fence() {
 					t.Error("the lock has two holders, or the fencing token did not increase")
 				}
 				<-time.After(lease + time.Second)

@@ -67,8 +67,8 @@ func RevisionAt[T any](ctx context.Context, s *Session, changeVector string) (r 
 	return loadRevision[T](ctx, s, revisionCall("changeVector", changeVector))
 }
 
-func revisionCall(name, value string) *call {
-	return &call{method: http.MethodGet, path: "/revisions", query: url.Values{name: {value}}, effect: readOnly}
+func revisionCall(queryParam, value string) *call {
+	return &call{method: http.MethodGet, path: "/revisions", query: url.Values{queryParam: {value}}, effect: readOnly}
 }
 
 func loadRevision[T any](ctx context.Context, s *Session, c *call) (r Revision[T], ok bool, err error) {

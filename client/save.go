@@ -18,10 +18,10 @@ import (
 // A command is one entry of a batch, together with the state that is needed to apply its result to
 // the session.
 type command struct {
-	json    []byte
-	entity  *entity // nil if the session does not track the document
-	text    []byte  // the document as sent, without @metadata; nil for a deletion
-	deleted bool
+	json         []byte
+	entity       *entity // nil if the session does not track the document
+	documentJSON []byte  // the document as sent, without @metadata; nil for a deletion
+	isDelete     bool
 
 	deferred        *deferredCommand // set unless the command puts or deletes a document
 	canAdoptVersion bool             // for a deferred command; see applyDeferredResult
@@ -154,11 +154,11 @@ func (o *SessionOptions) waitParams() url.Values {
 func (s *Session) commands() ([]command, error) {
 	var deletes, puts []command
 	for _, d := range s.deletes {
-		deletes = append(deletes, command{json: encodeDelete(d.id, d.expected), deleted: true})
+		deletes = append(deletes, command{json: encodeDelete(d.id, d.expected), isDelete: true})
 	}
 	for _, e := range s.entities {
 		if e.deleted {
-			deletes = append(deletes, command{json: s.encodeEntityDelete(e), entity: e, deleted: true})
+			deletes = append(deletes, command{json: s.encodeEntityDelete(e), entity: e, isDelete: true})
 			continue
 		}
 		changed, err := e.changed()
@@ -243,7 +243,7 @@ func (s *Session) putCommand(e *entity) (command, error) {
 	out := jsonedit.AppendString([]byte(`{"Type":"PUT","Id":`), e.id)
 	out = append(s.appendVersion(out, e), `,"Document":`...)
 	out = append(members, jsonedit.Member{Name: metaKey, Value: metadata}).Append(out)
-	return command{json: append(out, '}'), entity: e, text: text}, nil
+	return command{json: append(out, '}'), entity: e, documentJSON: text}, nil
 }
 
 func batchBody(commands []command, readSet []byte) []byte {
@@ -270,10 +270,10 @@ func (s *Session) applyResults(commands []command, results []batchResult) error 
 			if err := s.applyDeferredResult(c, results[i]); err != nil {
 				return err
 			}
-		case c.deleted && c.entity != nil:
+		case c.isDelete && c.entity != nil:
 			s.untrack(c.entity)
 			s.undecoded[idKey(c.entity.id)] = nil
-		case !c.deleted:
+		case !c.isDelete:
 			if err := s.applyPutResult(c, results[i]); err != nil {
 				return err
 			}
@@ -299,5 +299,5 @@ func (s *Session) applyPutResult(c command, r batchResult) error {
 			e.metadata[name] = value
 		}
 	}
-	return e.setBaseline(c.text)
+	return e.setBaseline(c.documentJSON)
 }

@@ -49,12 +49,12 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 
 // serverError returns the typed error for an error response. If the body is not a JSON object, such
 // as an error page from a proxy, it is used as the message.
-func serverError(status int, header http.Header, text []byte, url, node string) error {
+func serverError(status int, header http.Header, text []byte, url, nodeTag string) error {
 	body, ok := parseErrorBody(text)
 	if !ok {
 		body.message = bodyExcerpt(text)
 	}
-	e := &ServerError{Status: status, Type: body.class, Message: body.message, URL: url, Node: node}
+	e := &ServerError{Status: status, Type: body.class, Message: body.message, URL: url, Node: nodeTag}
 	if database := header.Get("Database-Missing"); database != "" {
 		return &DatabaseMissingError{ServerError: e, Database: database}
 	}

@@ -224,12 +224,12 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 			}
 			s, err := b.Session()
 			must(t, err)
-			name, _, err1 := client.Load[member](ctx, s, "names/ann")
+			includedDoc, _, err1 := client.Load[member](ctx, s, "names/ann")
 			counters, err2 := b.Counters(ann.ID)
 			pulse, err3 := b.TimeSeries(ann.ID, "pulse")
 			must(t, errors.Join(err1, err2, err3))
-			if name.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
-				t.Errorf("includes = %v, %v and %v after %d requests, want Anna, 3 likes and pulse 72 after 0", name, counters, pulse, s.Requests())
+			if includedDoc.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
+				t.Errorf("includes = %v, %v and %v after %d requests, want Anna, 3 likes and pulse 72 after 0", includedDoc, counters, pulse, s.Requests())
 			}
 			must(t, errors.Join(s.Delete(b.Items[0].Doc), s.SaveChanges(ctx)))
 		}), "members/ann", "members/ann")

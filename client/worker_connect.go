@@ -112,9 +112,9 @@ func (w *worker) followRedirect(address string) {
 func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	streamCtx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	silenceMin, timeout := time.Duration(0), workerConnectTimeout
+	gracePeriod, timeout := time.Duration(0), workerConnectTimeout
 	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
-		silenceMin, timeout = silentNodeBackoff, math.MaxInt64
+		gracePeriod, timeout = silentNodeBackoff, math.MaxInt64
 	}
 	// The node of the lost connection may be cut off from the cluster, and would then keep the
 	// worker waiting while it tries to rejoin. Give the first attempt on that node a short timeout.
@@ -122,7 +122,7 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 		w.lostNodeURL, timeout = "", w.store.config.FailoverTimeout
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
-	defer w.store.watchSilenceIfFailover(n, silenceMin, cancel)()
+	defer w.store.watchSilenceIfFailover(n, gracePeriod, cancel)()
 	resp, err := w.store.attempt(streamCtx, n, &call{
 		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: idempotent, stream: true, noRedirect: true,
 		header: http.Header{"Accept-Encoding": {"identity"}},
@@ -155,9 +155,9 @@ func (w *worker) query() url.Values {
 }
 
 // watchSilenceIfFailover is like watchSilence but does nothing if failover is disabled.
-func (s *Store) watchSilenceIfFailover(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+func (s *Store) watchSilenceIfFailover(n node, gracePeriod time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	if !s.failoverEnabled() {
 		return func() {}
 	}
-	return s.watchSilence(n, silenceMin, cancel)
+	return s.watchSilence(n, gracePeriod, cancel)
 }

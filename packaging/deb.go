@@ -16,7 +16,7 @@ var maintainerScripts embed.FS
 
 // environmentFilePath is where the package installs environmentFile, which has the server's
 // settings.
-const settingsFile = "etc/rookery/rookery.env"
+const environmentFilePath = "etc/rookery/rookery.env"
 
 var debianArchitectures = map[string]string{"amd64": "amd64", "arm64": "arm64", "386": "i386", "arm": "armhf"}
 
@@ -71,11 +71,11 @@ func debianPackage(b build) (file, error) {
 	slices.Sort(sums)
 	// Only root may read the environment file, because an operator may add a join token or a
 	// password to it.
-	files = append(files, file{settingsFile, 0o600, environmentFile})
+	files = append(files, file{environmentFilePath, 0o600, environmentFile})
 
 	controlFiles := []file{
 		{"control", 0o644, fmt.Appendf(nil, controlTemplate, version, arch, b.maintainer, installedKiB)},
-		{"conffiles", 0o644, []byte("/" + settingsFile + "\n")},
+		{"conffiles", 0o644, []byte("/" + environmentFilePath + "\n")},
 		{"md5sums", 0o644, []byte(strings.Join(sums, ""))},
 	}
 	for _, name := range []string{"postinst", "prerm", "postrm"} {

@@ -45,18 +45,18 @@ func imageArchive(b build) (file, error) {
 	layer := addBlob("layer.v1.tar+gzip", gzipBytes(layerTar, gzip.DefaultCompression))
 	config := addBlob("config.v1+json", mustMarshal(b.imageConfig(digest(layerTar))))
 	dockerManifest := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
-	manifest := addBlob("manifest.v1+json", mustMarshal(object{
+	manifestDescriptor := addBlob("manifest.v1+json", mustMarshal(object{
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
 	}))
-	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
-	manifest["annotations"] = object{
+	manifestDescriptor["platform"] = object{"os": b.os, "architecture": b.arch}
+	manifestDescriptor["annotations"] = object{
 		"io.containerd.image.name": fullName(nameParts[1], nameParts[2]) + ":" + nameParts[3], "org.opencontainers.image.ref.name": nameParts[3],
 	}
 	files = append(files,
 		file{"oci-layout", 0o644, mustMarshal(object{"imageLayoutVersion": "1.0.0"})},
 		file{
 			"index.json", 0o644, mustMarshal(object{
-				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest},
+				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifestDescriptor},
 			}),
 		},
 		file{"manifest.json", 0o644, mustMarshal([]object{dockerManifest})},

@@ -15,7 +15,7 @@ type appender struct {
 	journal *os.File
 	writeMu sync.Mutex // held by the goroutine that writes a group; guards the field offset
 	// position in the file of the next write
-	off int64
+	offset int64
 
 	mu   sync.Mutex   // guards the fields below
 	next *appendGroup // collects appends while the previous group is being written
@@ -82,10 +82,10 @@ func (a *appender) append(data []byte) error {
 // write writes record, padded to whole blocks. It wraps around at the end of the file.
 func (a *appender) write(record []byte) error {
 	size := (len(record) + directIOBlockBytes - 1) / directIOBlockBytes * directIOBlockBytes
-	if a.off+int64(size) > journalFileBytes {
-		a.off = 0
+	if a.offset+int64(size) > journalFileBytes {
+		a.offset = 0
 	}
-	_, err := a.journal.WriteAt(record[:size], a.off)
-	a.off += int64(size)
+	_, err := a.journal.WriteAt(record[:size], a.offset)
+	a.offset += int64(size)
 	return err
 }

@@ -30,7 +30,7 @@ type subject struct {
 // durableServerWorkloads returns the workloads for the subject "durable", a bare HTTP server that
 // appends the body of each PUT to a file, and responds to each GET with a fixed body. It cannot
 // read documents back, so it supports only plain puts and gets.
-func baselineWorkloads() []string {
+func durableServerWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,
 		workload.HTTPP99, workload.HTTPStall,
@@ -90,7 +90,7 @@ func compare(args []string) error {
 		{"engine", "limit", []string{self, "engine", "-subject", "limit"}, nil},
 		{"http", "rookery", []string{*bench, "http", "-bin", *server}, nil},
 		{"http", "postgres", []string{self, "postgres"}, nil},
-		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, baselineWorkloads()},
+		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, durableServerWorkloads()},
 		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
 		{"http", "mongodb", []string{self, "mongodb-load"}, bulkLoadWorkloads},
 		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},

@@ -63,8 +63,8 @@ func (c *etcdCluster) open(dir string) error {
 
 // Writer returns a function that creates one key in a transaction, on the condition that the key
 // does not exist. It returns nil for workloads other than workload.Raft32 and workload.Raft256.
-func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
-	if name != workload.Raft32 && name != workload.Raft256 {
+func (c *etcdCluster) Writer(workloadName string) (func(uint64) error, error) {
+	if workloadName != workload.Raft32 && workloadName != workload.Raft256 {
 		return nil, nil
 	}
 	return func(number uint64) error {

@@ -17,7 +17,7 @@ import (
 type limitEngine struct {
 	journal *os.File
 	// position in the file of the next write
-	off    int64
+	offset int64
 	buffer []byte // aligned to directIOBlockBytes
 
 	mu   sync.RWMutex // guards rows
@@ -53,13 +53,13 @@ func (e *limitEngine) Commit(rows []workload.Row) error {
 	if size > writeBufferBytes {
 		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, writeBufferBytes)
 	}
-	if e.off+int64(size) > journalFileBytes {
-		e.off = 0
+	if e.offset+int64(size) > journalFileBytes {
+		e.offset = 0
 	}
-	if _, err := e.journal.WriteAt(e.buffer[:size], e.off); err != nil {
+	if _, err := e.journal.WriteAt(e.buffer[:size], e.offset); err != nil {
 		return err
 	}
-	e.off += int64(size)
+	e.offset += int64(size)
 
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -26,10 +26,10 @@ type replicaSet struct {
 }
 
 // newReplicaSet returns a replicaSet with no members yet.
-func newReplicaSet(orders workload.OrderGenerator) (*replicaSet, error) {
+func newReplicaSet(generateOrder workload.OrderGenerator) (*replicaSet, error) {
 	s := &replicaSet{orders: make([]bson.Raw, 4096)}
 	for i := range s.orders {
-		if err := bson.UnmarshalExtJSON(orders(nil, uint64(i)), false, &s.orders[i]); err != nil {
+		if err := bson.UnmarshalExtJSON(generateOrder(nil, uint64(i)), false, &s.orders[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -89,8 +89,8 @@ func (s *replicaSet) collection(w any) *mongo.Collection {
 
 // Writer returns a function that inserts one order, with the write concern 1 for workload.PutLocal
 // and "majority" for workload.PutMajority. It returns nil for other workloads.
-func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
-	w, ok := map[string]any{workload.PutLocal: 1, workload.PutMajority: "majority"}[name]
+func (s *replicaSet) Writer(workloadName string) (func(uint64) error, error) {
+	w, ok := map[string]any{workload.PutLocal: 1, workload.PutMajority: "majority"}[workloadName]
 	if !ok {
 		return nil, nil
 	}

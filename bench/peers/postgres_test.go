@@ -89,7 +89,7 @@ func TestOnlyFlag_SelectsSupportedWorkloads(t *testing.T) {
 	check("get/1,put/1")
 	check("put/1", workload.HTTPPut1, workload.HTTPBulk1)
 	check("", workload.HTTPBulk1)
-	if workloads := baselineWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
+	if workloads := durableServerWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
 		t.Error("durableServerWorkloads() includes conditional reads, which the bare HTTP server does not support")
 	}
 }

@@ -73,7 +73,7 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 		defer func() { snapshotTime = time.Since(began) }()
 		return db.backup("Snapshot", filepath.Join(r.dir, "busy"))
 	}
-	for _, step := range []func() error{
+	for _, action := range []func() error{
 		func() error { return clients.generateLoad(duration, &latencies{}) },
 		func() error { return clients.generateLoad(2*duration, &before) },
 		func() error { return clients.runDuring(snapshot, &during) },
@@ -82,7 +82,7 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 		func() error { syncDisks(); return clients.generateLoad(4*duration, &shipping) },
 		func() error { return db.awaitShipped(time.Now().Add(-duration)) },
 	} {
-		if err := step(); err != nil {
+		if err := action(); err != nil {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}

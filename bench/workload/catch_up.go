@@ -114,11 +114,11 @@ func (r *catchUpRound) hasAllOrders(node int) bool {
 
 // addReplica adds a replica on C with A as its mentor, and returns how long the replica took to
 // receive all orders. It calls betweenChecks before each check of the replica's progress.
-func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error) {
+func (r *catchUpRound) addReplica(betweenChecks func() error) (time.Duration, error) {
 	began := time.Now()
 	err := r.cluster.database(2, catchUpDatabase).doOnNewConn("PUT", "/admin/databases/node?node=C&mentor=A&name="+catchUpDatabase, nil)
 	for err == nil {
-		if err = meanwhile(); r.hasAllOrders(2) {
+		if err = betweenChecks(); r.hasAllOrders(2) {
 			break
 		}
 		if time.Since(began) > requestTimeout {

@@ -110,7 +110,7 @@ func (r *clusterRound) run() error {
 // measureWrites measures the rate of the write functions that Cluster.Writer returns for workload,
 // and records it under resultName. The two differ for put/slow, which uses the writes of
 // put/majority. It records nothing if the cluster does not support workload.
-func (r *clusterRound) measureWrites(name, workload string, clients int) (err error) {
+func (r *clusterRound) measureWrites(resultName, workload string, clients int) (err error) {
 	writers := make([]func(uint64) error, clients)
 	for i := range writers {
 		if writers[i], err = r.cluster.Writer(workload); err != nil || writers[i] == nil {
@@ -120,6 +120,6 @@ func (r *clusterRound) measureWrites(name, workload string, clients int) (err er
 	rate, err := measure(r.config, clients, func(g int) (func() error, int) {
 		return func() error { return writers[g](r.lastNumber.Add(1)) }, 1
 	}, nil)
-	r.results.add(name, "1/s", rate)
+	r.results.add(resultName, "1/s", rate)
 	return err
 }

@@ -161,7 +161,7 @@ func (r *clusterRound) measureFreezes(cluster *httpCluster) error {
 // causeOutage makes a node unavailable, and returns after outageDuration. recoverNode brings the
 // node back once the clients have finished.
 func (r *clusterRound) measureFailover(
-	cluster *httpCluster, gapName, errorsName string, fail func(*process) error, recoverNode func(node int) error,
+	cluster *httpCluster, gapName, errorsName string, causeOutage func(*process) error, recoverNode func(node int) error,
 ) error {
 	const clients = 12
 	var stats requestStats
@@ -182,7 +182,7 @@ func (r *clusterRound) measureFailover(
 			})
 		}
 		<-time.After(r.config.warmUp())
-		err := fail(p)
+		err := causeOutage(p)
 		done.Store(true)
 		running.Wait()
 		if err := errors.Join(err, recoverNode(node), cluster.Settle()); err != nil {

@@ -173,10 +173,10 @@ func (h *httpCluster) Close() (err error) {
 
 // WaitUntil polls cond until it returns true, for at most two minutes. The error for a timeout
 // includes description, which states the condition.
-func WaitUntil(what string, cond func() bool) error {
+func WaitUntil(description string, cond func() bool) error {
 	for began := time.Now(); !cond(); <-time.After(pollInterval) {
 		if time.Since(began) > requestTimeout {
-			return fmt.Errorf("waited in vain until %s", what)
+			return fmt.Errorf("waited in vain until %s", description)
 		}
 	}
 	return nil

@@ -43,8 +43,8 @@ func (r *databaseRound) withDatabase(open func() (Database, error), run func(*da
 // run runs the workloads of the round's first database, which need neither revisions nor a million
 // orders.
 func (r *databaseRound) run() error {
-	for _, step := range []func() error{r.measureIdle, r.measureBulk, r.measureRequests, r.measureLatencyAtHalfLoad, r.measureMemory, r.measurePatchAll, r.measureIndexes} {
-		if err := step(); err != nil {
+	for _, measurement := range []func() error{r.measureIdle, r.measureBulk, r.measureRequests, r.measureLatencyAtHalfLoad, r.measureMemory, r.measurePatchAll, r.measureIndexes} {
+		if err := measurement(); err != nil {
 			return err
 		}
 	}

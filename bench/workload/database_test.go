@@ -203,15 +203,15 @@ func TestClient_StreamsChunkedBody(t *testing.T) {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 	})
-	check := func(path, want string) {
+	check := func(path, wantErr string) {
 		t.Helper()
 		n := 0
 		err := c.stream("POST", path, func(dst []byte) ([]byte, bool) {
 			n++
 			return append(dst, []string{"[1", ",2]"}[n-1]...), n < 2
 		})
-		if (err == nil) != (want == "") || err != nil && err.Error() != want {
-			t.Errorf("stream(%s) error = %v, want %q", path, err, want)
+		if (err == nil) != (wantErr == "") || err != nil && err.Error() != wantErr {
+			t.Errorf("stream(%s) error = %v, want %q", path, err, wantErr)
 		}
 	}
 	check("/good", "")

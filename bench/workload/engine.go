@@ -178,7 +178,7 @@ func (r *engineRound) run(dir string) error {
 }
 
 // withEngine opens an engine in dir, runs the measurements in order, and closes the engine.
-func (r *engineRound) withEngine(dir string, steps ...func() error) (err error) {
+func (r *engineRound) withEngine(dir string, measurements ...func() error) (err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -191,8 +191,8 @@ func (r *engineRound) withEngine(dir string, steps ...func() error) (err error) 
 			err = fmt.Errorf("close: %w", closeErr)
 		}
 	}()
-	for _, step := range steps {
-		if err := step(); err != nil {
+	for _, measurement := range measurements {
+		if err := measurement(); err != nil {
 			return err
 		}
 	}

@@ -81,7 +81,7 @@ type etlRound struct {
 
 // runETLRounds runs the rounds of an ETL benchmark. In each round, it starts a source server, loads
 // the orders into it, and calls measureRound. known lists the workloads that c.Only may name.
-func runETLRounds(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
+func runETLRounds(c *Config, subject string, s Server, known []string, measureRound func(*etlRound) error) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
@@ -101,7 +101,7 @@ func runETLRounds(c *Config, subject string, s Server, known []string, measure f
 			return nil, err
 		}
 		if err = r.loadSource(); err == nil {
-			err = measure(r)
+			err = measureRound(r)
 		}
 		if err := errors.Join(err, r.source.Close(), os.RemoveAll(r.source.dir), os.RemoveAll(r.dir)); err != nil {
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
@@ -148,7 +148,7 @@ func (r *etlRound) measureRate(name string, work func() error) error {
 // that uses it. kind is the protocol's name for the type of destination: "Raven" for another
 // Rookery database, or "Sql". extraProperties is appended to the task's JSON properties, and starts
 // with a comma unless it is empty. createTask returns a function that deletes the task.
-func (r *etlRound) createTask(kind, connection, script, extraProperties string) (remove func() error, _ error) {
+func (r *etlRound) createTask(kind, connection, script, extraProperties string) (deleteTask func() error, _ error) {
 	r.taskCount++
 	name := fmt.Sprint("task-", r.taskCount)
 	if err := r.source.doJSON("PUT", "/admin/connection-strings",
@@ -168,20 +168,20 @@ func (r *etlRound) createTask(kind, connection, script, extraProperties string) 
 
 // startTaskAndWait creates an ETL task to another Rookery database, and waits until that database
 // has all orders. It returns a function that deletes the task.
-func (r *etlRound) startTaskAndWait(destination *httpDatabase, script string) (remove func() error, _ error) {
-	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, destination.name, destination.host), script, "")
+func (r *etlRound) startTaskAndWait(destination *httpDatabase, script string) (deleteTask func() error, _ error) {
+	deleteTask, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, destination.name, destination.host), script, "")
 	if err != nil {
 		return nil, err
 	}
-	return remove, r.waitUntil("the destination has all orders", func() bool {
+	return deleteTask, r.waitUntil("the destination has all orders", func() bool {
 		var stats struct{ Collections struct{ Orders uint64 } }
 		return destination.doJSON("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
 	})
 }
 
 // waitUntil is like WaitUntil, but adds the status of the ETL tasks to its error.
-func (r *etlRound) waitUntil(what string, cond func() bool) error {
-	err := WaitUntil(what, cond)
+func (r *etlRound) waitUntil(description string, cond func() bool) error {
+	err := WaitUntil(description, cond)
 	var stats struct {
 		Results []struct {
 			Transforms []struct{ Status, Reason string }
@@ -203,15 +203,15 @@ func (r *etlRound) measureRookeryETL() error {
 	}
 	defer destination.process.stop()
 	if r.config.wants(ETLRookery) {
-		var remove func() error
+		var deleteTask func() error
 		err := r.measureRate(ETLRookery, func() (err error) {
-			remove, err = r.startTaskAndWait(destination.httpDatabase, "")
+			deleteTask, err = r.startTaskAndWait(destination.httpDatabase, "")
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(remove(), destination.httpDatabase.Close()); err != nil {
+		if err := errors.Join(deleteTask(), destination.httpDatabase.Close()); err != nil {
 			return err
 		}
 	}
@@ -245,26 +245,26 @@ func (r *etlRound) measureClientLatency(destination *process) error {
 	}
 	syncDisks()
 	var baseline, catchUp, running, outage latencies
-	var remove func() error
+	var deleteTask func() error
 	runCatchUp := func() (err error) {
-		remove, err = r.startTaskAndWait(destinationDB, etlScript)
+		deleteTask, err = r.startTaskAndWait(destinationDB, etlScript)
 		return err
 	}
 	prefix := ""
 	if r.isControl {
-		prefix, remove = ETLControl, func() error { return nil }
+		prefix, deleteTask = ETLControl, func() error { return nil }
 		runCatchUp = func() error { <-time.After(duration * 5 / 3); return nil } // about as long as a catch-up
 	}
-	for _, step := range []func() error{
+	for _, action := range []func() error{
 		func() error { return clients.generateLoad(duration/2, &latencies{}) },
 		func() error { return clients.generateLoad(phaseDuration, &baseline) },
 		func() error { return clients.runDuring(runCatchUp, &catchUp) },
 		func() error { syncDisks(); return clients.generateLoad(duration/2, &latencies{}) },
 		func() error { return clients.generateLoad(phaseDuration, &running) },
 		func() error { destination.kill(); syncDisks(); return clients.generateLoad(phaseDuration, &outage) },
-		func() error { return remove() },
+		func() error { return deleteTask() },
 	} {
-		if err := step(); err != nil {
+		if err := action(); err != nil {
 			return fmt.Errorf("clients beside a task: %w", err)
 		}
 	}

@@ -42,10 +42,10 @@ func (r *etlRound) measureWarehouseETL(w Warehouse) error {
 	if err != nil {
 		return err
 	}
-	remove := func() error { return nil }
+	deleteTask := func() error { return nil }
 	task := func(script string) func() error {
 		return func() (err error) {
-			remove, err = r.createTask("Sql", fmt.Sprintf(`"FactoryName":"Npgsql","ConnectionString":%q`, w.ConnectionString()), script,
+			deleteTask, err = r.createTask("Sql", fmt.Sprintf(`"FactoryName":"Npgsql","ConnectionString":%q`, w.ConnectionString()), script,
 				`,"QuoteTables":false,"SqlTables":[{"TableName":"orders","DocumentIdColumn":"id"}]`)
 			if err != nil {
 				return err
@@ -81,7 +81,7 @@ func (r *etlRound) measureWarehouseETL(w Warehouse) error {
 		if rows, err := w.Run(fmt.Sprintf("select from orders having count(*) = %d", r.count)); err != nil || rows != 1 {
 			return errors.Join(fmt.Errorf("%s: not all orders have a row", m.name), err)
 		}
-		if err := remove(); err != nil {
+		if err := deleteTask(); err != nil {
 			return err
 		}
 	}

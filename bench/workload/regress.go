@@ -23,7 +23,7 @@ const (
 	// changeMin is the threshold for reporting a slowdown or a speedup, as a fraction of the rate:
 	// a smaller change is not reported, even if it is statistically significant. Two builds of the
 	// same source can differ by this much, because of code layout.
-	slowdownMin = 0.03
+	changeMin = 0.03
 )
 
 // Change compares the rate of a workload in the new build with its rate in the base build.
@@ -35,7 +35,7 @@ type Change struct {
 }
 
 // Slower reports whether the rate has dropped by more than the noise.
-func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
+func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-changeMin }
 
 // RunRegress measures the new build (candidate) and the base build alternately, for a total time of
 // about budget. A pair is one measurement of each build; the build that goes first changes from one
@@ -115,7 +115,7 @@ func PrintChanges(w io.Writer, changes []Change) error {
 		switch {
 		case c.Slower():
 			verdict, slower = "SLOWER", append(slower, c.Name)
-		case c.Low > 1 && c.Ratio > 1+slowdownMin:
+		case c.Low > 1 && c.Ratio > 1+changeMin:
 			verdict = "faster"
 		}
 		fmt.Fprintf(table, "%s\t%.2f\t%.2f to %.2f\t%d\t%s\t\n", c.Name, c.Ratio, c.Low, c.High, c.Pairs, verdict)

@@ -20,7 +20,7 @@ type steadyClients struct {
 	conns      []Conn
 	orderCount uint64
 	// number of requests so far, over all connections
-	steps atomic.Uint64
+	requestCount atomic.Uint64
 
 	onlyPuts bool
 }
@@ -30,9 +30,9 @@ type steadyClients struct {
 func (c *steadyClients) generateLoad(duration time.Duration, times *latencies) error {
 	measured, err := runOpenLoop(duration, steadyRequestRate, len(c.conns), func(g int) func() error {
 		return func() error {
-			step := c.steps.Add(1)
-			order := mix(step)%c.orderCount + 1
-			if !c.onlyPuts && step%steadyPutEvery != 0 {
+			requestNumber := c.requestCount.Add(1)
+			order := mix(requestNumber)%c.orderCount + 1
+			if !c.onlyPuts && requestNumber%steadyPutEvery != 0 {
 				return c.conns[g].Get(order)
 			}
 			return c.conns[g].Batch(order, 1)

@@ -30,7 +30,7 @@ const (
 
 const (
 	manySubscriptions = 200
-	manyClients       = 32
+	putClientCount    = 32
 	employeeCount     = 100 // number of distinct employees that newTemplate generates
 )
 
@@ -104,7 +104,7 @@ func (s *subscriptionFixture) subscribeMany(where func(i int) string) (names []s
 
 // measurePuts records the rate of puts under name, and returns the number of orders stored.
 func (s *subscriptionFixture) measurePuts(name string) (uint64, error) {
-	conns := make([]Conn, manyClients)
+	conns := make([]Conn, putClientCount)
 	for i := range conns {
 		var err error
 		if conns[i], err = s.db.Connect(); err != nil {

@@ -91,7 +91,7 @@ func (b Builder) Offset(n int) Builder {
 func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	w := &writer{parameters: map[string]any{}}
 	w.write(join(literal("from "), b.source))
-	fromEnd := w.text.Len()
+	aliasOffset := w.text.Len()
 	writeList(w, " group by ", b.groupBy, func(e Expression) fragment { return e.fragment })
 	if len(b.where) > 0 {
 		w.text.WriteString(" where ")
@@ -117,7 +117,7 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 		return "", nil, w.err
 	}
 	if rql = w.text.String(); w.needsAlias {
-		rql = rql[:fromEnd] + " as " + alias + rql[fromEnd:]
+		rql = rql[:aliasOffset] + " as " + alias + rql[aliasOffset:]
 	}
 	return rql, w.parameters, nil
 }

@@ -11,7 +11,7 @@ import (
 type Condition struct {
 	predicate fragment
 	operator  string // "and" or "or" to combine the operands; empty if predicate is set
-	terms     []Condition
+	operands  []Condition
 }
 
 // And returns a condition that holds if all of the conditions hold. With no conditions, it always
@@ -24,14 +24,14 @@ func Or(conditions ...Condition) Condition { return combine("or", "false", condi
 
 // combine joins the operands with operator. If there are no operands, it returns the RQL literal
 // ifEmpty.
-func combine(operator, ifEmpty string, terms []Condition) Condition {
-	switch len(terms) {
+func combine(operator, ifEmpty string, operands []Condition) Condition {
+	switch len(operands) {
 	case 0:
 		return Condition{predicate: literal(ifEmpty)}
 	case 1:
-		return terms[0]
+		return operands[0]
 	}
-	return Condition{operator: operator, terms: slices.Clone(terms)}
+	return Condition{operator: operator, operands: slices.Clone(operands)}
 }
 
 // Not returns the negation of c.
@@ -55,11 +55,11 @@ func (c Condition) write(w *writer, outer string) {
 		w.text.WriteString("(")
 		defer w.text.WriteString(")")
 	}
-	for i, term := range c.terms {
+	for i, operand := range c.operands {
 		if i > 0 {
 			w.text.WriteString(" " + c.operator + " ")
 		}
-		term.write(w, c.operator)
+		operand.write(w, c.operator)
 	}
 }
 

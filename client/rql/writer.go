@@ -42,11 +42,11 @@ func (w *writer) fail(what, want string) {
 
 // writeList writes prefix, such as " order by ", followed by the comma-separated items. It writes
 // nothing if there are no items.
-func writeList[T any](w *writer, clause string, items []T, toFragment func(T) fragment) {
+func writeList[T any](w *writer, prefix string, items []T, toFragment func(T) fragment) {
 	for _, item := range items {
-		w.text.WriteString(clause)
+		w.text.WriteString(prefix)
 		w.write(toFragment(item))
-		clause = ", "
+		prefix = ", "
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 type engine struct {
 	env    *storage.Env
 	dir    string
-	rows   *table.Table
+	table  *table.Table
 	fields [2][]byte // reused by Commit, which is not called concurrently
 }
 
@@ -84,13 +84,13 @@ func openEngine(opts storage.Options) (*engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := table.New(table.Schema{
+	benchTable := table.New(table.Schema{
 		Name:    "bench",
 		Kind:    1,
 		Fields:  fieldCount,
 		Primary: table.Index{Name: "key", Fields: []int{keyField}},
 	})
-	return &engine{env: env, dir: opts.Dir, rows: rows}, nil
+	return &engine{env: env, dir: opts.Dir, table: benchTable}, nil
 }
 
 func (e *engine) Commit(rows []workload.Row) error {
@@ -136,7 +136,7 @@ func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err
 func (e *engine) put(tx *storage.WriteTx, rows []workload.Row) error {
 	for _, row := range rows {
 		e.fields[keyField], e.fields[valueField] = row.Key, row.Value
-		if err := e.rows.Put(tx, e.fields[:]); err != nil {
+		if err := e.table.Put(tx, e.fields[:]); err != nil {
 			return err
 		}
 	}
@@ -149,7 +149,7 @@ func (e *engine) Get(key []byte, found func(value []byte)) error {
 		return err
 	}
 	defer tx.Close()
-	row, ok, err := e.rows.Get(tx, key)
+	row, ok, err := e.table.Get(tx, key)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (e *engine) Get(key []byte, found func(value []byte)) error {
 
 func (e *engine) Scan(each func(key, value []byte)) error {
 	return e.env.View(func(tx *storage.ReadTx) error {
-		for row, err := range e.rows.Ascend(tx, "", nil) {
+		for row, err := range e.table.Ascend(tx, "", nil) {
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,7 @@ func (e *engine) Check() (int64, error) {
 		for p := range storage.Check(tx) {
 			problems = errors.Join(problems, p)
 		}
-		for p := range e.rows.Check(tx) {
+		for p := range e.table.Check(tx) {
 			problems = errors.Join(problems, p)
 		}
 		return problems

@@ -17,8 +17,8 @@ import (
 // start by itself. Finally, a restore from a damaged backup must name the damaged file.
 func TestBackup_CreatesAndRestores(t *testing.T) {
 	t.Parallel()
-	address, folder := clitest.StartSample(t), t.TempDir()
-	serverURL := strings.TrimSuffix(address, "/shop")
+	databaseURL, folder := clitest.StartSample(t), t.TempDir()
+	serverURL := strings.TrimSuffix(databaseURL, "/shop")
 	wantOutput := func(want string, args ...string) {
 		t.Helper()
 		out, stderr, err := program.Run(t, "", args...)
@@ -29,33 +29,33 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 			t.Errorf("rookery %q: stdout = %q, stderr = %q, want them to contain %q", args, out, stderr, want)
 		}
 	}
-	wantOutput("error: the backups need attention", "backup", "status", address, "--check")
-	wantOutput("Restore drill passed", "backup", "create", address, folder)
+	wantOutput("error: the backups need attention", "backup", "status", databaseURL, "--check")
+	wantOutput("Restore drill passed", "backup", "create", databaseURL, folder)
 	wantOutput("shop,Snapshot,", "backup", "points", serverURL, folder, "-o", "csv")
 	wantOutput("into copy: 3 documents", "restore", serverURL+"/copy", folder)
 	wantOutput("Resumed tasks", "task", "resume-restored", serverURL+"/copy")
-	wantOutput("already exists", "restore", address, folder)
+	wantOutput("already exists", "restore", databaseURL, folder)
 	wantOutput("add --or-earlier", "restore", serverURL+"/later", folder, "--time", "2100-01-01")
 	wantOutput("into later: 3 documents", "restore", serverURL+"/later", folder, "--time", "2100-01-01", "--or-earlier")
 	if _, err := cli.Call(t.Context(), http.MethodDelete, serverURL+"/databases/shop/docs?id=herons/1", ""); err != nil {
 		t.Fatal(err)
 	}
-	wantOutput(`"Ash"`, "restore", address, folder, "--id", "herons/1", "--preview")
-	wantOutput("Restored 1 ", "restore", address, folder, "--id", "herons/1")
-	wantOutput("Ash", "query", address, "from Herons")
+	wantOutput(`"Ash"`, "restore", databaseURL, folder, "--id", "herons/1", "--preview")
+	wantOutput("Restored 1 ", "restore", databaseURL, folder, "--id", "herons/1")
+	wantOutput("Ash", "query", databaseURL, "from Herons")
 
 	scheduled := t.TempDir()
-	schedule := []string{"backup", "schedule", address, "rare", scheduled, "--logical", "--full", "0 0 29 2 *", "--keep", "30d"}
+	schedule := []string{"backup", "schedule", databaseURL, "rare", scheduled, "--logical", "--full", "0 0 29 2 *", "--keep", "30d"}
 	wantOutput("Schedule rare created", schedule...)
 	wantOutput("add --replace", schedule...)
 	wantOutput("Schedule rare replaced", append(schedule, "--replace")...)
-	wantOutput("Full backup of shop written", "backup", "run", address, "RARE")
-	wantOutput("files are intact", "backup", "verify", address, "rare")
-	wantOutput("Restore drill passed", "backup", "drill", address, "rare")
-	wantOutput(scheduled, "backup", "status", address, "-o", "table")
-	wantOutput("Schedule disabled", "backup", "disable", address, "rare")
-	wantOutput(`no backup schedule "often": it has rare`, "backup", "enable", address, "often")
-	wantOutput("Schedule deleted", "backup", "delete", address, "rare")
+	wantOutput("Full backup of shop written", "backup", "run", databaseURL, "RARE")
+	wantOutput("files are intact", "backup", "verify", databaseURL, "rare")
+	wantOutput("Restore drill passed", "backup", "drill", databaseURL, "rare")
+	wantOutput(scheduled, "backup", "status", databaseURL, "-o", "table")
+	wantOutput("Schedule disabled", "backup", "disable", databaseURL, "rare")
+	wantOutput(`no backup schedule "often": it has rare`, "backup", "enable", databaseURL, "often")
+	wantOutput("Schedule deleted", "backup", "delete", databaseURL, "rare")
 
 	wantOutput(corruptLargestFile(t, folder), "restore", serverURL+"/damaged", folder)
 }

@@ -172,9 +172,9 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 
 	pfx, err := nodetest.ForeignCertificate(t, time.Now()).PFX(canary)
 	clitest.Must(t, err)
-	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
-	fixture.request(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
-	fixture.request(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
+	bodyUpToPassword := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
+	fixture.request(ctx, true, "PUT", "/admin/certificates", bodyUpToPassword+`"}`)
+	fixture.request(ctx, false, "PUT", "/admin/certificates", bodyUpToPassword+`-wrong"}`)
 	fixture.request(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
 	if !testing.Short() {
 		fixture.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)

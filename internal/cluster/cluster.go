@@ -373,13 +373,13 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 	for {
 		result, err := c.proposeOnce(ctx, p)
 		_, wasUncertain := errors.AsType[*UncertainError](lastErr)
-		if _, notQueued := errors.AsType[*notQueuedError](err); notQueued && lastErr != nil || wasUncertain && isNotAppended(err) {
+		if _, withdrawn := errors.AsType[*withdrawnError](err); withdrawn && lastErr != nil || wasUncertain && isNotAppended(err) {
 			return result, lastErr
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
 		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) ||
-			c.awaitLeaderChange(ctx) != nil {
+			c.waitBeforeRetry(ctx) != nil {
 			if wasUncertain && noLeader {
 				err = lastErr // only this attempt is known to have had no effect; an earlier one may still commit
 			}
@@ -403,9 +403,9 @@ func isNotAppended(err error) bool {
 
 // withdrawnError reports a proposal that the log never accepted, because the proposer stopped
 // waiting first, usually when its ctx ended. The proposal has had no effect.
-type notQueuedError struct{ error }
+type withdrawnError struct{ error }
 
-func (e *notQueuedError) Unwrap() error { return e.error }
+func (e *withdrawnError) Unwrap() error { return e.error }
 
 // proposeOnce makes one attempt of Propose.
 func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
@@ -429,9 +429,9 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 // submit sends pp to the Raft loop and waits for its result. An error means that there is no
 // result; a rejection is in Result.Err.
 func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (Result, error) {
-	notQueued := func() error { return &notQueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), ctx.Err())} }
+	newWithdrawnError := func() error { return &withdrawnError{fmt.Errorf("propose %s: %w", p.Command.Type(), ctx.Err())} }
 	if ctx.Err() != nil {
-		return Result{}, notQueued()
+		return Result{}, newWithdrawnError()
 	}
 	proposal := &raft.Proposal{
 		Data: pp.data, FreesSpace: freesSpace(p.Command), Claim: pp.claim,
@@ -442,7 +442,7 @@ func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (
 	case <-c.done:
 		return Result{}, c.stoppedError()
 	case <-ctx.Done():
-		return Result{}, notQueued()
+		return Result{}, newWithdrawnError()
 	}
 	return c.awaitResult(ctx, p, pp)
 }
@@ -478,7 +478,7 @@ func (c *Cluster) awaitResult(ctx context.Context, p Proposal, pp *pendingPropos
 func abandonProposal(p Proposal, pp *pendingProposal, err error) (Result, error) {
 	if pp.claim() {
 		// The proposer has withdrawn the proposal, so the log will skip it.
-		return Result{}, &notQueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
+		return Result{}, &withdrawnError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
 	}
 	select {
 	case result := <-pp.result:
@@ -527,7 +527,7 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, er
 			return nil, err
 		}
 	}
-	p.At, p.Ticket = c.now().UTC(), c.newTicket()
+	p.At, p.Ticket = c.now().UTC(), c.randomNonzero()
 	sealer, err := c.seal(ctx, &p)
 	if err != nil {
 		return nil, err
@@ -594,7 +594,7 @@ func (c *Cluster) withRandomIDs(cmd state.CreateDatabase) state.CreateDatabase {
 // randomNonzero returns a nonzero random number, for use as a proposal's ticket, a Raft ID, a
 // session ID or the number of an incarnation. It is unlikely to equal any earlier result, including
 // results from before a restart.
-func (c *Cluster) newTicket() uint64 {
+func (c *Cluster) randomNonzero() uint64 {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
 	return max(c.rand.Uint64(), 1)

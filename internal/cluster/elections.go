@@ -163,7 +163,7 @@ func (c *Cluster) onStall() {
 	t := &c.elections
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.raftStatus.Role != raft.Leader || c.State().Voters() < 2 {
+	if t.raftStatus.Role != raft.Leader || c.State().VoterCount() < 2 {
 		return
 	}
 	t.stalledTicksLeft = stallRecoveryTicks

@@ -50,7 +50,7 @@ func (c *Cluster) Excluded() error {
 	if len(refusals.Peers) == 0 {
 		return nil
 	}
-	if r, ok := decisiveRefusal(refusals, c.State(), c.RaftID()); ok {
+	if r, ok := excludingRefusal(refusals, c.State(), c.RaftID()); ok {
 		return &ExcludedError{Reason: r.Reason, Remedy: r.Remedy}
 	}
 	return nil
@@ -61,7 +61,7 @@ func (c *Cluster) Excluded() error {
 // no longer count. A notice of removal counts from any node, and other conclusive refusals count
 // from any node that is still in the cluster. Inconclusive refusals (raftstore.RefusedOther) count
 // only from a majority of the voters, which have the role state.Member.
-func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID uint64) (raftstore.Refusal, bool) {
+func excludingRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID uint64) (raftstore.Refusal, bool) {
 	if refusals.RaftID != ownRaftID || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
 	}
@@ -75,7 +75,7 @@ func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID ui
 		case r.Cause != raftstore.RefusedOther:
 			return r, true
 		case peer.Role == state.Member:
-			if refusingVoters++; refusingVoters > st.Voters()/2 {
+			if refusingVoters++; refusingVoters > st.VoterCount()/2 {
 				return r, true
 			}
 		}

@@ -40,7 +40,7 @@ func (c *Cluster) CountCompareExchangeRows() (n uint64) {
 
 // ProposeRaw proposes p without validating or sealing it, as if another node had prepared it.
 func (c *Cluster) ProposeRaw(ctx context.Context, p Proposal) (Result, error) {
-	p.Ticket = c.newTicket()
+	p.Ticket = c.randomNonzero()
 	data, err := AppendProposal(nil, p)
 	if err != nil {
 		return Result{}, err

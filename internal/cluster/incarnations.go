@@ -45,7 +45,7 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 			"remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
-	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.newTicket()))
+	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.randomNonzero()))
 	err := c.store.Save(raftstore.Batch{Identity: &id, InTx: func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }})
 	if storage.IsDiskFull(err) {
 		c.options.Logger.Warn("failed to record this start of the node, because the disk is full", "err", err)

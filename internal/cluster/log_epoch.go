@@ -70,7 +70,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	}
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
-		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.newTicket(),
+		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
 		OnStatusChange: c.onLeadershipChange, DiskStalled: c.onTick,
 	})
 	return err
@@ -150,7 +150,7 @@ func (c *Cluster) runOnLoop(ctx context.Context, f func()) error {
 
 // waitBeforeRetry waits until a retry is worthwhile: the leadership has changed, or
 // reconcileInterval has passed. It returns an error if ctx has ended or the Raft loop has exited.
-func (c *Cluster) awaitLeaderChange(ctx context.Context) error {
+func (c *Cluster) waitBeforeRetry(ctx context.Context) error {
 	timer := time.NewTimer(reconcileInterval)
 	defer timer.Stop()
 	select {

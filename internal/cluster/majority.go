@@ -41,7 +41,7 @@ func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, sto
 	}
 	child, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(majorityTimeout, func() {
-		for c.awaitLeaderChange(child) == nil {
+		for c.waitBeforeRetry(child) == nil {
 			if missing := c.missingMajority(); missing != nil && c.leadership.Load().Leader == 0 {
 				cancel(missing)
 			}

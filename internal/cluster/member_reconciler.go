@@ -27,7 +27,7 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		r.probeLinks(ctx)
+		r.checkConnections(ctx)
 		_, isMember := c.State().Node(c.Tag())
 		switch lead := c.leadership.Load(); {
 		case len(c.State().Nodes) == 1 && len(c.State().Removed) == 0 && c.State().Index > 0:
@@ -41,9 +41,9 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 
 // memberReconciler holds the state of reconcileMembers.
 type memberReconciler struct {
-	c           *Cluster
-	lastAttempt map[uint64]time.Time // when each node was last contacted, by Raft ID
-	lastProbe   time.Time
+	c                   *Cluster
+	lastAttempt         map[uint64]time.Time // when each node was last contacted, by Raft ID
+	lastConnectionCheck time.Time
 	// notices sent to each removed node; set to removalNoticesMax once a notice is delivered
 	removalNotices map[uint64]int
 }
@@ -54,9 +54,9 @@ type memberReconciler struct {
 //     them under a previous Raft ID.
 //   - It sends an empty message to each other node, so that every node knows which connections
 //     work, including idle ones.
-func (r *memberReconciler) probeLinks(ctx context.Context) {
-	if now := r.c.now(); now.Sub(r.lastProbe) >= contactInterval {
-		r.lastProbe = now
+func (r *memberReconciler) checkConnections(ctx context.Context) {
+	if now := r.c.now(); now.Sub(r.lastConnectionCheck) >= contactInterval {
+		r.lastConnectionCheck = now
 		r.stopIfCopy(ctx)
 		r.c.endpoint.CloseStaleConns()
 		for _, n := range r.c.State().Nodes {
@@ -95,7 +95,7 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 				r.removeIfRefusing(ctx, node, err)
 			}
 		case follower.RecentActive && !follower.IsVoter && node.Role == state.Promotable && follower.Match+promotionLagMax >= lastIndex &&
-			follower.Match > 0 && c.State().Voters() < votersMax:
+			follower.Match > 0 && c.State().VoterCount() < votersMax:
 			promotion := Proposal{Command: state.ChangeRole{Tag: node.Tag, Role: state.Member}}
 			err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
 				_, err := c.proposeUncheckedConfChange(ctx, promotion, raft.AddVoter, follower.RaftID)

@@ -78,7 +78,7 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 				err = errors.Join(&raft.NoLeaderError{}, err)
 			}
 		}
-		if !isNoLeader(err) || c.awaitLeaderChange(ctx) != nil {
+		if !isNoLeader(err) || c.waitBeforeRetry(ctx) != nil {
 			if err == nil {
 				err = c.WaitIndex(ctx, result.Index)
 			}
@@ -162,7 +162,7 @@ func (c *Cluster) changeExistingMember(ctx context.Context, p Proposal, change n
 	if !change.force {
 		quorum = c.newQuorumCheck(kind, tag)
 	}
-	if kind == raft.Remove && c.leadership.Load().Leader == node.ID() && c.State().Voters() > 1 {
+	if kind == raft.Remove && c.leadership.Load().Leader == node.ID() && c.State().VoterCount() > 1 {
 		if err := quorum.wait(ctx); err != nil {
 			return MemberResult{}, err
 		}
@@ -259,7 +259,7 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		}
 		result, err := c.awaitResult(ctx, p, pending)
 		err = cmp.Or(err, result.Err)
-		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.awaitLeaderChange(ctx) != nil {
+		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.waitBeforeRetry(ctx) != nil {
 			return result, err
 		}
 	}
@@ -292,7 +292,7 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	if err := c.checkRebuilt(newNode, peer); err != nil {
 		return MemberResult{}, err
 	}
-	raftID := c.newTicket()
+	raftID := c.randomNonzero()
 	if mutation.Is(mutation.ReuseID) {
 		raftID = 1000 + uint64(newNode.Address[0])
 	}
@@ -477,7 +477,7 @@ func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	previous := c.identity.Load()
 	// Use a new Raft ID, so that messages in flight to the old ID are dropped.
-	batch := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
+	batch := c.bootstrapBatch("A", c.randomNonzero(), c.options.NodeURL)
 	if batch.Identity != nil {
 		batch.Identity.Instance, batch.Identity.Starts, batch.Identity.Runs = previous.Instance, previous.Starts, previous.Runs
 	}
@@ -509,7 +509,7 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 		if err != nil || !<-hasTarget {
 			return err
 		}
-		if err := c.awaitLeaderChange(ctx); err != nil {
+		if err := c.waitBeforeRetry(ctx); err != nil {
 			return err
 		}
 	}

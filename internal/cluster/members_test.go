@@ -46,8 +46,8 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 		}
 		joins.Wait()
 		tc.wantConverged()
-		if current := tc.nodes[8].State(); len(current.Nodes) != 9 || current.Voters() != 7 {
-			t.Errorf("%d of %d nodes vote, want 7 of 9", current.Voters(), len(current.Nodes))
+		if current := tc.nodes[8].State(); len(current.Nodes) != 9 || current.VoterCount() != 7 {
+			t.Errorf("%d of %d nodes vote, want 7 of 9", current.VoterCount(), len(current.Nodes))
 		}
 	})
 }
@@ -104,8 +104,8 @@ func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
 			tc.t.Errorf("promotion of a stopped node = %v, want an error that it does not follow the leader", err)
 		}
 		tc.start(absent)
-		if err := tc.changeMembers(leader, promotion); err != nil || leader.State().Voters() != 3 {
-			tc.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, leader.State().Voters())
+		if err := tc.changeMembers(leader, promotion); err != nil || leader.State().VoterCount() != 3 {
+			tc.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, leader.State().VoterCount())
 		}
 	})
 }
@@ -186,7 +186,7 @@ func TestChangeMembers_RingOfJoinsFormsOneCluster(t *testing.T) {
 			joins.Wait()
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 			for _, n := range tc.nodes {
-				if current := n.State(); current.ClusterID != tc.nodes[0].State().ClusterID || current.Voters() != len(tc.nodes) {
+				if current := n.State(); current.ClusterID != tc.nodes[0].State().ClusterID || current.VoterCount() != len(tc.nodes) {
 					t.Errorf("seed %d: node at %s is in cluster %s with %+v, want all nodes as voters of one cluster", seed, n.address, current.ClusterID, current.Nodes)
 				}
 			}

@@ -338,7 +338,7 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				}
 				joins.Wait()
 				tc.wantConverged()
-				if got := first.State().Voters(); got != 6 {
+				if got := first.State().VoterCount(); got != 6 {
 					t.Errorf("%d nodes vote, want 6: %+v", got, first.State().Nodes)
 				}
 				last := tc.nodes[5]

@@ -57,8 +57,8 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 
 		forced := newRoleChange(down, state.Member)
 		forced.Force = true
-		if err := tc.changeMembers(leader, forced); err != nil || leader.State().Voters() != 2 {
-			t.Errorf("forced promotion: got %v and %d voters, want 2", err, leader.State().Voters())
+		if err := tc.changeMembers(leader, forced); err != nil || leader.State().VoterCount() != 2 {
+			t.Errorf("forced promotion: got %v and %d voters, want 2", err, leader.State().VoterCount())
 		}
 	})
 }
@@ -89,7 +89,7 @@ func TestChangeMembers_ChecksConcurrentChangesSerially(t *testing.T) {
 			})
 		}
 		changes.Wait()
-		if got := leader.State().Voters(); got != 3 {
+		if got := leader.State().VoterCount(); got != 3 {
 			t.Errorf("got %d voters, want 3", got)
 		}
 		tc.mustPropose(leader, state.CreateDatabase{Name: "db"})

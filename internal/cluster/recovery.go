@@ -37,26 +37,26 @@ type RecoveryPlan struct {
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
-func Recover(options Options, commit bool) (RecoveryPlan, error) {
+func Recover(options Options, execute bool) (RecoveryPlan, error) {
 	env, err := storage.Open(storage.Options{
 		FS:                    options.FS,
 		Dir:                   options.Dir,
 		Logger:                options.Logger,
 		Now:                   options.Now,
 		Rand:                  options.Rand,
-		ReadOnly:              !commit,
+		ReadOnly:              !execute,
 		DeleteReserveBytesMax: reservedBytesMax,
 	})
 	if err != nil {
 		return RecoveryPlan{}, fmt.Errorf("open cluster log: %w", err)
 	}
 	r := recoverer{env: env, at: options.Now().UTC(), batch: &applyBatch{}}
-	err = r.open(options, commit)
+	err = r.open(options, execute)
 	if err == nil {
 		err = r.replayLog()
 	}
 	if err == nil {
-		err = r.forceNewCluster(commit)
+		err = r.forceNewCluster(execute)
 	}
 	if err != nil && r.batch.writer != nil {
 		r.batch.writer.Rollback()
@@ -77,14 +77,14 @@ type recoverer struct {
 
 // open opens the log and the value store, and starts r.batch at the State of the latest snapshot.
 // In a dry run, when execute is false, the batch gets no value store and so writes nothing.
-func (r *recoverer) open(o Options, commit bool) (err error) {
+func (r *recoverer) open(o Options, execute bool) (err error) {
 	if r.logStore, err = raftstore.Open(r.env); err != nil {
 		return err
 	}
 	if r.valueStore, err = values.Open(r.env); err != nil {
 		return err
 	}
-	if commit {
+	if execute {
 		r.batch.valueStore = r.valueStore
 	}
 	if !r.logStore.HasLog() {
@@ -118,7 +118,7 @@ func (r *recoverer) replayLog() error {
 // forceNewCluster computes the plan. If execute is true, it also replaces the log with a snapshot
 // in which this node is the only voter. The snapshot has a new term, and an index far beyond any
 // that the lost nodes may have used (see state.IndexAfterRecovery).
-func (r *recoverer) forceNewCluster(commit bool) error {
+func (r *recoverer) forceNewCluster(execute bool) error {
 	before := r.batch.state
 	hardState, _, _ := r.logStore.InitialState() // never fails
 	lastIndex, _ := r.logStore.LastIndex()       // never fails
@@ -141,7 +141,7 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 	}
 	r.plan = newRecoveryPlan(before, next, node)
 	r.plan.Term, r.plan.Index, r.plan.UnconfirmedEntries = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.Applied()))
-	if !commit {
+	if !execute {
 		return nil
 	}
 	if err := r.batch.ensureWriter(); err != nil {
@@ -168,15 +168,15 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 
 // newRecoveryPlan describes what the surviving node loses in a recovery that turns oldState into
 // newState.
-func newRecoveryPlan(before, next *state.State, node state.Node) RecoveryPlan {
-	plan := RecoveryPlan{Node: node}
-	for _, n := range before.Nodes {
-		if n.Tag != node.Tag {
+func newRecoveryPlan(oldState, newState *state.State, survivor state.Node) RecoveryPlan {
+	plan := RecoveryPlan{Node: survivor}
+	for _, n := range oldState.Nodes {
+		if n.Tag != survivor.Tag {
 			plan.LostNodes = append(plan.LostNodes, n)
 		}
 	}
-	for d := range before.Databases() {
-		switch _, ok := next.Database(d.Name); {
+	for d := range oldState.Databases() {
+		switch _, ok := newState.Database(d.Name); {
 		case !ok:
 			plan.LostDatabases = append(plan.LostDatabases, d.Name)
 		case len(d.Topology.Nodes()) > 1:

@@ -99,7 +99,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 			}
 		}
 		tc.wantConverged()
-		if got := survivor.State().Voters(); got != 3 {
+		if got := survivor.State().VoterCount(); got != 3 {
 			t.Errorf("%d nodes vote, want 3", got)
 		}
 	})
@@ -147,7 +147,7 @@ func TestRecover_IsAtomic(t *testing.T) {
 
 // The lost nodes may have committed more entries, and the Raft indexes of those entries may be
 // stored outside the log. The recovered log must not use these indexes again.
-func TestRecover_DoesNotReuseIndexes(t *testing.T) {
+func TestRecover_DoesNotReuseRaftIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {
 		survivor := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]

@@ -237,7 +237,7 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 // A sealed value can be decrypted only as the value of the compare-exchange key that it was sealed
 // for, and a sealed document cannot be decrypted as a compare-exchange value. An attacker with
 // write access to the log's files therefore cannot swap values.
-func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
+func TestSealed_ValueIsBoundToItsCompareExchangeKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
 	seal := func(cmd values.Transaction) values.Transaction {

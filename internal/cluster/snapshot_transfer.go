@@ -35,9 +35,9 @@ func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
 
 // sendSnapshot sends the chunks of valueSnapshot, followed by the Raft message, to the node with
 // the given Raft ID, and waits for that node's response. It closes valueSnapshot.
-func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, valueSnapshot *values.Snapshot, message []byte) error {
+func (c *Cluster) sendSnapshot(ctx context.Context, raftID uint64, valueSnapshot *values.Snapshot, message []byte) error {
 	defer valueSnapshot.Close()
-	conn, err := c.endpoint.Dial(ctx, to, snapshotService)
+	conn, err := c.endpoint.Dial(ctx, raftID, snapshotService)
 	if err != nil {
 		return err
 	}

@@ -25,11 +25,11 @@ func documentWrite(id string, guard uint64) values.DocumentWrite {
 // formatPending formats the pending transactions of a database whose log index is greater than
 // afterIndex, one per line: the index, and then the ID and JSON of each document. A transaction is
 // pending until all replicas have confirmed it.
-func formatPending(t failer, c *cluster.Cluster, name string, after uint64) string {
+func formatPending(t failer, c *cluster.Cluster, name string, afterIndex uint64) string {
 	t.Helper()
 	d, _ := c.State().Database(name)
 	var b strings.Builder
-	err := c.PendingTransactions(d, after, func(list iter.Seq2[values.PendingTransaction, error]) error {
+	err := c.PendingTransactions(d, afterIndex, func(list iter.Seq2[values.PendingTransaction, error]) error {
 		for p, err := range list {
 			if err != nil {
 				return err

@@ -38,8 +38,8 @@ func (c *Cluster) LastValueChangeIndex(id string) uint64 { return c.valueReader.
 // greater than afterIndex, in the order of the log. A transaction is pending until every replica
 // has confirmed that it has applied it. The sequence reflects the entries that this node has
 // applied, and stops at the first error.
-func (c *Cluster) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[values.PendingTransaction, error]) error) error {
-	return c.valueReader.PendingTransactions(d, after, read)
+func (c *Cluster) PendingTransactions(d *state.Database, afterIndex uint64, read func(iter.Seq2[values.PendingTransaction, error]) error) error {
+	return c.valueReader.PendingTransactions(d, afterIndex, read)
 }
 
 // DatabasesWithTransactions returns the index of the oldest stored transaction for each database

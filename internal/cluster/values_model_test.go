@@ -154,7 +154,7 @@ func resultText(r cluster.Result) string {
 
 // The value store matches the model under random commands, retried requests, restarts, frequent
 // snapshots and recreated databases.
-func TestValues_MatchMaps(t *testing.T) {
+func TestValues_MatchMapBasedReference(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		encrypted := rapid.Bool().Draw(t, "encrypted")

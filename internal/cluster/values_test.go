@@ -95,7 +95,7 @@ func formatValues(t failer, c *cluster.Cluster, name string) string {
 // names that index. A failure returns the current value and its index or, if the key does not
 // exist, no value and the Raft index of the failed command. Keys are case-insensitive, and keep the
 // case of their first put.
-func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
+func TestCompareExchange_PutAndDeleteNeedCurrentRaftIndex(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
 	if !first.Successful || first.Index == 0 || string(first.Value) != `{"Object":{"n":1.50}}` {

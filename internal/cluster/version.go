@@ -30,15 +30,15 @@ func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error
 // RequireVersion ensures that the cluster version is at least requiredVersion, for a feature that
 // older builds cannot take part in. A single-node cluster raises its version if necessary. If the
 // version remains too low, RequireVersion returns a *state.VersionError that names the feature.
-func (c *Cluster) RequireVersion(ctx context.Context, feature string, required int) error {
-	if required <= c.State().ClusterVersion() {
+func (c *Cluster) RequireVersion(ctx context.Context, feature string, requiredVersion int) error {
+	if requiredVersion <= c.State().ClusterVersion() {
 		return nil
 	}
-	if err := c.raiseIfAlone(ctx, required); err != nil {
+	if err := c.raiseIfAlone(ctx, requiredVersion); err != nil {
 		return err
 	}
-	if found := c.State().ClusterVersion(); found < required {
-		return &state.VersionError{Command: feature, Needs: required, Found: found}
+	if found := c.State().ClusterVersion(); found < requiredVersion {
+		return &state.VersionError{Command: feature, Needs: requiredVersion, Found: found}
 	}
 	return nil
 }
@@ -87,13 +87,13 @@ func (c *Cluster) checkJoiningNodeVersion(peer transport.Identity, address strin
 // checkOutdated refuses a member whose build does not know the cluster's version. Such a node
 // rarely gets as far as connecting, because it cannot read its own log.
 func checkOutdated(peer transport.Identity, version int) *transport.RefusedError {
-	supported := newNodeBuild(peer).NewestVersion
-	if supported >= version {
+	newestKnown := newNodeBuild(peer).NewestVersion
+	if newestKnown >= version {
 		return nil
 	}
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d",
-			peer.Tag, supported, version),
+			peer.Tag, newestKnown, version),
 		Remedy: "upgrade that node", Outdated: true,
 	}
 }

@@ -55,11 +55,11 @@ type attachmentMachine struct {
 	model map[string]*modelDocument
 }
 
-var attachmentIDs = []string{"users/1", "users/2", "users/3"}
+var modelDocumentIDs = []string{"users/1", "users/2", "users/3"}
 
 func newAttachmentMachine(t *rapid.T) *attachmentMachine {
 	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*modelDocument{}}
-	for _, id := range attachmentIDs {
+	for _, id := range modelDocumentIDs {
 		m.model[id] = &modelDocument{attachments: map[string]modelAttachment{}}
 	}
 	m.open(t)
@@ -86,7 +86,7 @@ func (m *attachmentMachine) reopen(t *rapid.T) {
 	m.open(t)
 }
 
-func drawDocumentID(t *rapid.T) string { return rapid.SampledFrom(attachmentIDs).Draw(t, "id") }
+func drawDocumentID(t *rapid.T) string { return rapid.SampledFrom(modelDocumentIDs).Draw(t, "id") }
 
 // drawName draws from a set that has one name in two casings.
 func drawName(t *rapid.T) string {
@@ -290,7 +290,7 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 // each document first, because only the delete of an existing document purges its revisions.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
-	for _, id := range attachmentIDs {
+	for _, id := range modelDocumentIDs {
 		mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{}`)}}))
 		mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))
 	}

@@ -69,7 +69,7 @@ func (b *batch) runOnce() (commit *storage.Pending, rolledBack bool, err error) 
 		tx.UseDeleteReserve()
 	}
 	commit, err = tx.CommitAsync()
-	b.retainSession(tx)
+	b.takeCompressionSession(tx)
 	return commit, false, b.wrapError(err)
 }
 
@@ -165,7 +165,7 @@ func (b *batch) runOneByOne() error {
 			p.err = fmt.Errorf("commit a command: %w", err)
 			b.events = b.events[:eventCount]
 		}
-		b.retainSession(tx)
+		b.takeCompressionSession(tx)
 	}
 	return nil
 }
@@ -218,7 +218,7 @@ func isHousekeeping(cmd Command) bool {
 // takeCompressionSession adds the compression session of tx, if it has one, to b.sessions, where it
 // stays until the commit is durable or has failed. A session compresses the documents of one
 // transaction, and collects samples of them for training dictionaries.
-func (b *batch) retainSession(tx *storage.WriteTx) {
+func (b *batch) takeCompressionSession(tx *storage.WriteTx) {
 	if s := b.db.store.TakeSession(tx); s != nil {
 		b.sessions = append(b.sessions, s)
 	}
@@ -227,7 +227,7 @@ func (b *batch) retainSession(tx *storage.WriteTx) {
 // endCompressionSessions passes the samples of the committed documents to dictionary training. It
 // may be called after a failure too, because a session detects by itself whether its commit has
 // failed.
-func (b *batch) commitSessions() {
+func (b *batch) endCompressionSessions() {
 	for _, s := range b.sessions {
 		s.Committed()
 	}

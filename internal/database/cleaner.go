@@ -34,7 +34,7 @@ type cleaner struct {
 
 	// staged holds the complete uploads that other replicas may read before a command attaches them
 	// (see Uploads.Stage). It is guarded by mu.
-	published map[*Uploads][]blob.Blob
+	staged map[*Uploads][]blob.Blob
 }
 
 func (c *cleaner) init(db *DB) {
@@ -162,7 +162,7 @@ func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 // the ones that no attachment references.
 func (c *cleaner) endUploads(u *Uploads) {
 	c.mu.Lock()
-	delete(c.published, u)
+	delete(c.staged, u)
 	for _, n := range u.numbers {
 		if c.uploads[n] == u {
 			delete(c.uploads, n)

@@ -42,11 +42,11 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	// Replication may have delivered the whole transaction already, followed by deletes of its
 	// documents whose tombstones have been purged. Writing the documents again would bring them
 	// back.
-	replicated, err := store.KnownVector(tx)
+	known, err := store.KnownVector(tx)
 	if err != nil {
 		return err
 	}
-	if replicated.Etag(docstore.ClusterTxTag, clusterTx.ID) >= clusterTx.Index {
+	if known.Etag(docstore.ClusterTxTag, clusterTx.ID) >= clusterTx.Index {
 		c.written = false
 		return store.SetLastClusterTx(tx, clusterTx)
 	}

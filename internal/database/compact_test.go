@@ -21,7 +21,7 @@ import (
 
 // smallTransactionOptions returns options under which a compaction of a few hundred kilobytes takes
 // many transactions, with flushes and syncs between them.
-func smallStepOptions(fsys vfs.FS) database.Options {
+func smallTransactionOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	o.Storage.MaxUnflushedBytes = 8 << 20
 	return o
@@ -91,13 +91,13 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 	for seed := range seeds {
 		disk := memfs.New()
 		want := fillDatabase(t, disk, seed, 400)
-		var steps []database.CompactionProgress
-		result, err := database.Compact(t.Context(), smallStepOptions(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
+		var reports []database.CompactionProgress
+		result, err := database.Compact(t.Context(), smallTransactionOptions(disk), func(p database.CompactionProgress) { reports = append(reports, p) })
 		must(t, err)
 		if result.BytesAfter >= result.BytesBefore {
 			t.Errorf("seed %d: %d bytes before, %d after; want a smaller size", seed, result.BytesBefore, result.BytesAfter)
 		}
-		wantProgress(t, steps)
+		wantProgress(t, reports)
 		names, err := disk.List("db1")
 		must(t, err)
 		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock"}); diff != "" {
@@ -108,18 +108,18 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 }
 
 // wantProgress checks that the stages are in order, and that the entry count rises to the total.
-func wantProgress(t *testing.T, steps []database.CompactionProgress) {
+func wantProgress(t *testing.T, reports []database.CompactionProgress) {
 	t.Helper()
-	if len(steps) < 5 {
-		t.Fatalf("progress was reported only %d times, want at least 5", len(steps))
+	if len(reports) < 5 {
+		t.Fatalf("progress was reported only %d times, want at least 5", len(reports))
 	}
 	order := []database.CompactionStage{database.CompactionCopying, database.CompactionChecking, database.CompactionSwapping}
-	for i := 1; i < len(steps); i++ {
-		if slices.Index(order, steps[i].Stage) < slices.Index(order, steps[i-1].Stage) || steps[i].Entries < steps[i-1].Entries {
-			t.Errorf("progress report %d is %+v after %+v, want monotonic progress", i, steps[i], steps[i-1])
+	for i := 1; i < len(reports); i++ {
+		if slices.Index(order, reports[i].Stage) < slices.Index(order, reports[i-1].Stage) || reports[i].Entries < reports[i-1].Entries {
+			t.Errorf("progress report %d is %+v after %+v, want monotonic progress", i, reports[i], reports[i-1])
 		}
 	}
-	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
+	if last := reports[len(reports)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
 		t.Errorf("last progress report = %+v, want the swapping stage with all entries copied", last)
 	}
 }
@@ -133,7 +133,7 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 		want := fillDatabase(t, disk, 1, 60)
 		ctx, cancel := context.WithCancel(t.Context())
 		n := 0
-		_, err := database.Compact(ctx, smallStepOptions(disk), func(p database.CompactionProgress) {
+		_, err := database.Compact(ctx, smallTransactionOptions(disk), func(p database.CompactionProgress) {
 			if n++; n == stopAt && p.Stage != database.CompactionSwapping {
 				cancel()
 			}
@@ -165,7 +165,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 		plain := memfs.New()
 		want := fillDatabase(t, plain, seed, 40)
 		disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-		_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+		_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 		must(t, err)
 		random := rand.New(rand.NewPCG(seed, 5))
 		for op := range disk.OpCount() + 1 {
@@ -238,23 +238,23 @@ func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Ra
 // work.
 func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	step, crashImages := 1, uint64(4)
+	stride, crashImages := 1, uint64(4)
 	if testing.Short() {
-		step, crashImages = 7, 1
+		stride, crashImages = 7, 1
 	}
 	start := memfs.New()
 	want := fillDatabase(t, start, 3, 30)
 	referenceDisk := errorfs.New(start.AfterCrash(memfs.AllWritten, 0))
-	_, err := database.Compact(t.Context(), smallStepOptions(referenceDisk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(referenceDisk), nil)
 	must(t, err)
 	outcomes := map[string]int{}
-	for n := 0; n < referenceDisk.OpCount(); n += step {
+	for n := 0; n < referenceDisk.OpCount(); n += stride {
 		for _, cause := range []error{vfs.ErrNoSpace, errors.New("input/output error")} {
 			inner := start.AfterCrash(memfs.AllWritten, 0)
 			disk := errorfs.New(inner)
 			disk.Fail(errorfs.Nth(n, cause))
 			name := fmt.Sprintf("operation %d: %v", n, cause)
-			_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+			_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 			switch {
 			case err == nil:
 				outcomes["no effect"]++
@@ -287,7 +287,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	must(t, err)
 	markedOp := -1
 	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
@@ -336,7 +336,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	must(t, err)
 	seen := map[string]bool{}
 	for op := range disk.OpCount() {
@@ -362,13 +362,13 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 
 func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {
 		t.Errorf("Compact(missing database) = %v, want a *storage.MissingError", err)
 	}
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err = database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*vfs.LockedError](err); !ok {
 		t.Errorf("Compact(open database) = %v, want a *vfs.LockedError", err)
 	}
@@ -377,7 +377,7 @@ func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 		return err
 	}))
 	must(t, db.Close())
-	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err = database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "of a later version" {
 		t.Errorf("Compact(unknown structure) = %v, want a *storage.UnknownStructureError", err)
 	}

@@ -155,7 +155,7 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 
 // TestCrash_KeepsConsumerPositions cuts the power at each file operation. A consumer's position
 // must be the last acknowledged one, or the one that was being written.
-func TestCrash_KeepsPositions(t *testing.T) {
+func TestCrash_KeepsConsumerPositions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
@@ -201,7 +201,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 }
 
 // Compaction preserves the positions of consumers.
-func TestCompact_KeepsPositions(t *testing.T) {
+func TestCompact_KeepsConsumerPositions(t *testing.T) {
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	db, err := database.Open(o)
 	must(t, err)

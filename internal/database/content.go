@@ -28,7 +28,7 @@ func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
 	// Check the staged uploads (see Uploads.Stage) before the stored blobs. An upload that is
 	// attached in the meantime becomes a stored blob before it stops being staged, so one of the
 	// two checks finds it.
-	if b, ok := db.cleaner.beginReadUpload(h); ok {
+	if b, ok := db.cleaner.beginReadStaged(h); ok {
 		return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 	}
 	for {

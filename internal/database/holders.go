@@ -50,7 +50,7 @@ func (db *DB) ViewHeld(h *SnapshotHold, token string, fn func(tx *storage.ReadTx
 	return fn(tx)
 }
 
-// openSnapshot opens a read transaction on the leased snapshot with the given token, or on the
+// beginRead opens a read transaction on the leased snapshot with the given token, or on the
 // newest state if token is empty. The caller must close it.
 func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 	if token == "" {

@@ -71,7 +71,7 @@ func (db *DB) recordRefusal(err error) {
 // checkWriteGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to a
 // client: local bookkeeping, and transactions that the cluster has already committed. A database
 // needs those to open and to serve reads.
-func (db *DB) checkGuard(cmd Command) error {
+func (db *DB) checkWriteGuard(cmd Command) error {
 	if db.options.WriteGuard == nil {
 		return nil
 	}

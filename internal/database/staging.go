@@ -21,7 +21,7 @@ func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	if err := u.Flush(ctx, []*bundle.Content{c}); err != nil {
 		return err
 	}
-	u.db.cleaner.publishUpload(u, blob.Blob{Hash: c.Hash, Length: c.Length, Number: c.Number})
+	u.db.cleaner.addStaged(u, blob.Blob{Hash: c.Hash, Length: c.Length, Number: c.Number})
 	return (*replicas).Stage(ctx, c.Hash)
 }
 
@@ -41,21 +41,21 @@ func (u *Uploads) Adopt(other *Uploads) {
 }
 
 // addStaged makes the complete upload b readable by its hash, for Uploads.Stage, until endUploads.
-func (c *cleaner) publishUpload(u *Uploads, b blob.Blob) {
+func (c *cleaner) addStaged(u *Uploads, b blob.Blob) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.published == nil {
-		c.published = map[*Uploads][]blob.Blob{}
+	if c.staged == nil {
+		c.staged = map[*Uploads][]blob.Blob{}
 	}
-	c.published[u] = append(c.published[u], b)
+	c.staged[u] = append(c.staged[u], b)
 }
 
 // beginReadStaged is like beginRead, for the staged upload with the given hash (see addStaged). ok
 // is false if there is none.
-func (c *cleaner) beginReadUpload(h blob.Hash) (b blob.Blob, ok bool) {
+func (c *cleaner) beginReadStaged(h blob.Hash) (b blob.Blob, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, list := range c.published {
+	for _, list := range c.staged {
 		for _, b := range list {
 			if b.Hash == h {
 				c.readers[b.Number]++

@@ -48,7 +48,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := db.checkGuard(cmd); err != nil {
+	if err := db.checkWriteGuard(cmd); err != nil {
 		return err
 	}
 	tracker := db.trackerFromContext(ctx)
@@ -120,7 +120,7 @@ func (db *DB) commitBatch() {
 	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttlesBefore)
 	db.outbox.publish(&db.changes, seq)
 	batch.wakeCallers()
-	batch.commitSessions()
+	batch.endCompressionSessions()
 	db.returnBatch(batch)
 }
 

@@ -125,7 +125,7 @@ func BenchmarkRun_OnIndex(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				x.run(b, p, unlimitedPage, func(*query.Result, *query.Row) {})
+				x.runPlan(b, p, unlimitedPage, func(*query.Result, *query.Row) {})
 			}
 		})
 	}

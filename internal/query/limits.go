@@ -22,7 +22,7 @@ const distinctMax = 1 << 20
 const stepCreditRuns = 100
 
 // seriesItemsMax limits the time series entries or buckets in one row: about 64 MiB of JSON.
-const seriesRowsMax = 500_000
+const seriesItemsMax = 500_000
 
 // includedMax limits the number of documents that one result includes. Their IDs are kept in memory
 // until the last row.

@@ -97,15 +97,15 @@ func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 	return q, nil
 }
 
-func (r *Result) rewriteAll(terms []inverted.Query) ([]inverted.Query, error) {
-	terms = slices.Clone(terms)
-	for i := range terms {
+func (r *Result) rewriteAll(operands []inverted.Query) ([]inverted.Query, error) {
+	operands = slices.Clone(operands)
+	for i := range operands {
 		var err error
-		if terms[i], err = r.rewrite(terms[i]); err != nil {
+		if operands[i], err = r.rewrite(operands[i]); err != nil {
 			return nil, err
 		}
 	}
-	return terms, nil
+	return operands, nil
 }
 
 // weightedTerm is a term of the base document with its TF-IDF weight. The weight is high if the

@@ -20,19 +20,19 @@ type scriptHost struct{ p *projector }
 // Call runs the host function with the given name.
 func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	r := h.p.r
-	text := stringArgument(args, 0)
+	idOrKey := stringArgument(args, 0)
 	switch name {
 	case "load":
-		return h.load(text)
+		return h.load(idOrKey)
 	case "getMetadata", "lastModified":
-		return h.metadata(name, text)
+		return h.metadata(name, idOrKey)
 	case "counter", "counterRaw":
-		return h.counter(name, text, stringArgument(args, 1))
+		return h.counter(name, idOrKey, stringArgument(args, 1))
 	case "cmpxchg":
 		if r.db.Values == nil {
 			break
 		}
-		doc, ok, err := r.db.Values.CompareExchange(text)
+		doc, ok, err := r.db.Values.CompareExchange(idOrKey)
 		if !ok {
 			doc = jsonNull
 		}
@@ -52,11 +52,11 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 		if err != nil {
 			return script.Value{}, err
 		}
-		return parseScriptValue(patch.SeriesEntries(r.tx, r.db.Store, text, stringArgument(args, 1), from, to))
+		return parseScriptValue(patch.SeriesEntries(r.tx, r.db.Store, idOrKey, stringArgument(args, 1), from, to))
 	case "declaredTimeSeries":
 		return h.callDeclaredSeries(args)
 	case "timeseries.getStats":
-		return parseScriptValue(patch.SeriesStats(r.tx, r.db.Store, text, stringArgument(args, 1)))
+		return parseScriptValue(patch.SeriesStats(r.tx, r.db.Store, idOrKey, stringArgument(args, 1)))
 	}
 	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }

@@ -166,8 +166,8 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 	dst = append(dst, `{"Results":[`...)
 	n, rollup := 0, timeseries.IsRollup(sr.plan.name)
 	for e, err := range entries {
-		if err == nil && n == seriesRowsMax {
-			err = seriesTooLongError(id, sr.plan.name, seriesRowsMax)
+		if err == nil && n == seriesItemsMax {
+			err = seriesTooLongError(id, sr.plan.name, seriesItemsMax)
 		}
 		if err != nil {
 			return dst, err
@@ -187,8 +187,8 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 	dst = append(dst, `{"Results":[`...)
 	n, entries := 0, 0
 	for b, err := range buckets {
-		if err == nil && n == seriesRowsMax {
-			err = seriesTooLongError(id, sr.plan.name, seriesRowsMax)
+		if err == nil && n == seriesItemsMax {
+			err = seriesTooLongError(id, sr.plan.name, seriesItemsMax)
 		}
 		if err != nil {
 			return dst, err

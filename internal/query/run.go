@@ -98,7 +98,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 }
 
 // MatchesOnPage returns the number of matches on the requested page.
-func (r *Result) PageCount() int64 {
+func (r *Result) MatchesOnPage() int64 {
 	return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size)))
 }
 

@@ -179,8 +179,8 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 
 // loadHitDocument reads the document or the reduce result that a hit names.
 func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err error) {
-	if group := r.db.Index.FindReduceResult; group != nil {
-		d.Data, ok, err = group(id)
+	if findResult := r.db.Index.FindReduceResult; findResult != nil {
+		d.Data, ok, err = findResult(id)
 		return d, ok, err
 	}
 	return r.store.Get(r.tx, id)

@@ -110,11 +110,11 @@ func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page quer
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.run(t, p, page, visit)
+	return d.runPlan(t, p, page, visit)
 }
 
 // runPlan is like queryEach for a query that is already planned.
-func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, visit func(*query.Result, *query.Row)) (r *query.Result) {
+func (d *indexedDatabase) runPlan(t testing.TB, p *query.Plan, page query.Page, visit func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	err := d.indexEnv.View(func(tx *storage.ReadTx) error {
 		reader, err := inverted.NewReader(tx)

@@ -214,12 +214,12 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 // promoteWithoutObserver proposes to make this node's promotable a member. It is called when the
 // replica has received all changes of sender, which is another replica. It acts only if sender is a
 // member and the cluster version predates the observer.
-func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member) {
+func (r *localReplica) promoteWithoutObserver(s *Server, sender replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return
 	}
 	record, tag := r.Latest(), s.NodeTag()
-	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) ||
+	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, sender.Tag) ||
 		!r.promoting.CompareAndSwap(false, true) {
 		return
 	}

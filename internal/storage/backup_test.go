@@ -226,10 +226,10 @@ func TestExport_ChainAndLogRestoreToChosenCommit(t *testing.T) {
 	if testing.Short() {
 		seeds = 1
 	}
-	for kind, configure := range pageModes {
+	for mode, configure := range pageModes {
 		for seed := range seeds {
-			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
-				b := newBackupFixture(t, seed*3+uint64(len(kind)%3), memfs.New(), configure)
+			t.Run(fmt.Sprintf("%s/seed=%d", mode, seed), func(t *testing.T) {
+				b := newBackupFixture(t, seed*3+uint64(len(mode)%3), memfs.New(), configure)
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {
 					b.export()
@@ -286,11 +286,11 @@ func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
 
 // BenchmarkExport reads 64 MiB from the page cache, with the buffer size that backups use.
 func BenchmarkExport(b *testing.B) {
-	for _, kind := range []string{"plain", "encrypted"} {
-		b.Run(kind, func(b *testing.B) {
+	for _, mode := range []string{"plain", "encrypted"} {
+		b.Run(mode, func(b *testing.B) {
 			opts := storagetest.InMemory()
 			opts.FS, opts.Dir = vfs.OS(), b.TempDir()
-			pageModes[kind](&opts)
+			pageModes[mode](&opts)
 			env := storagetest.NewEnvWith(b, opts)
 			defer env.Close()
 			env.MustUpdate(b, func(tx *storage.WriteTx) error {

@@ -36,13 +36,13 @@ func (p Problem) Unwrap() error { return p.Err }
 func Check(tx Tx) iter.Seq[Problem] { return checkPages(tx, tx.verifyingPages()) }
 
 // checkPages is like Check, but gets pages from reader, which must verify them on every access.
-func checkPages(tx Tx, pages btree.Reader) iter.Seq[Problem] {
+func checkPages(tx Tx, reader btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
 		if err := tx.updateCatalog(); err != nil {
 			yield(Problem{Err: err})
 			return
 		}
-		c := &checker{tx: tx, pages: pages, nextPage: tx.nextPage(), yield: yield}
+		c := &checker{tx: tx, pages: reader, nextPage: tx.nextPage(), yield: yield}
 		c.reached = make([]uint64, c.nextPage/64+1)
 		c.checkStructures()
 		c.checkFreeSpace()

@@ -315,19 +315,19 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 // database has a similar test with documents. This test also covers encrypted pages, in builds in
 // which storagetest.Encrypted is true.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
-	perOp := 3
+	imagesPerOp := 3
 	if testing.Short() {
-		perOp = 1
+		imagesPerOp = 1
 	}
-	plain := memfs.New()
-	fillFragmented(t, plain, 300, 1)
-	want := diskDigest(t, plain)
-	disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
+	original := memfs.New()
+	fillFragmented(t, original, 300, 1)
+	want := diskDigest(t, original)
+	disk := original.AfterCrash(memfs.AllWritten, 0, memfs.Record())
 	_, err := compact(smallBatchOptions(disk), treeParts())
 	must(t, err)
 	random := rand.New(rand.NewPCG(1, 5))
 	for op := range disk.OpCount() + 1 {
-		for range perOp {
+		for range imagesPerOp {
 			mode, seed := memfs.CrashModes()[random.IntN(4)], random.Uint64()
 			crashed := disk.CrashAt(op, mode, seed)
 			if got := diskDigest(t, crashed); got != want {

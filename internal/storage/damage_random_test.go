@@ -120,7 +120,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	faults = envInt("ROOKERY_DAMAGE_FAULTS", faults)
 	perTarget := min(200, faults/len(damageTargetKinds))
 	random := rand.New(rand.NewPCG(11, uint64(envInt("ROOKERY_DAMAGE_SEED", 12))))
-	byKind, byFile := map[string]int{}, map[string]int{}
+	byDamageKind, byFileKind := map[string]int{}, map[string]int{}
 	var target damageTarget
 	for i := range faults {
 		if i%perTarget == 0 {
@@ -133,21 +133,21 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		if outcome == "wrong" || t.Failed() {
 			t.Fatalf("fault %d, %s: %v was neither detected nor harmless", i, target.kind, damage)
 		}
-		byKind[damage.kind+": "+outcome]++
-		byFile[damage.fileKind()+": "+outcome]++
+		byDamageKind[damage.kind+": "+outcome]++
+		byFileKind[damage.fileKind()+": "+outcome]++
 	}
-	t.Logf("outcomes of %d faults by kind of damage: %v\nby kind of file: %v", faults, byKind, byFile)
+	t.Logf("outcomes of %d faults by kind of damage: %v\nby kind of file: %v", faults, byDamageKind, byFileKind)
 	for _, kind := range damageKinds {
-		if byKind[kind+": found"] == 0 {
+		if byDamageKind[kind+": found"] == 0 {
 			t.Errorf("no damage of kind %s was ever detected", kind)
 		}
 	}
-	for _, file := range []string{
+	for _, fileOutcome := range []string{
 		"data: found", "header: harmless", "journal: found", "spare journal: harmless", "images: harmless",
 		"swap marker: harmless", "copy: harmless",
 	} {
-		if byFile[file] == 0 {
-			t.Errorf("outcome never occurred: %s", file)
+		if byFileKind[fileOutcome] == 0 {
+			t.Errorf("outcome never occurred: %s", fileOutcome)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (f *hugeFile) Allocate(off, length int64) error {
 
 // grow calls dataFile.reserve(needPages) on a file that has the given number of pages, on a disk
 // with space for pagesMax pages. It returns the file's new number of pages.
-func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
+func grow(t *testing.T, pages, needPages, pagesMax int64) (int64, error) {
 	t.Helper()
 	f := &hugeFile{bytes: pages * pageBytes, sizeMax: pagesMax * pageBytes}
 	d := &dataFile{file: &sharedFile{File: f}, pages: pages}
@@ -39,7 +39,7 @@ func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 		t.Fatal(err)
 	}
 	d.file.refs.Add(1)
-	err = d.reserve(page.No(need))
+	err = d.reserve(page.No(needPages))
 	if d.pages*pageBytes != f.bytes {
 		t.Errorf("dataFile counts %d pages, but the file has %d bytes", d.pages, f.bytes)
 	}
@@ -47,9 +47,9 @@ func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 }
 
 func TestDataFile_DoublesUpTo1GiBThenGrowsLinearly(t *testing.T) {
-	const gib, unlimited = growPagesMax, 1 << 40
-	if gib*pageBytes != 1<<30 {
-		t.Errorf("growPagesMax is %d bytes, want 1 GiB", gib*pageBytes)
+	const gibPages, unlimited = growPagesMax, 1 << 40
+	if gibPages*pageBytes != 1<<30 {
+		t.Errorf("growPagesMax is %d bytes, want 1 GiB", gibPages*pageBytes)
 	}
 	checkGrowth := func(pages, need, want int64) {
 		t.Helper()
@@ -62,13 +62,13 @@ func TestDataFile_DoublesUpTo1GiBThenGrowsLinearly(t *testing.T) {
 	checkGrowth(growPagesMin, growPagesMin, growPagesMin) // already large enough
 	checkGrowth(growPagesMin, growPagesMin+1, 2*growPagesMin)
 	checkGrowth(growPagesMin, 1000, 1000) // more than double
-	checkGrowth(gib/2, gib/2+1, gib)
-	checkGrowth(gib-1, gib, 2*gib-2) // the last doubling
-	checkGrowth(gib, gib+1, 2*gib)   // the first fixed step, which equals a doubling
-	checkGrowth(gib+1, gib+2, 2*gib+1)
-	checkGrowth(2*gib, 2*gib+1, 3*gib) // no doubling any more
-	checkGrowth(1000*gib, 1000*gib+1, 1001*gib)
-	checkGrowth(2*gib, 5*gib, 5*gib) // one huge value
+	checkGrowth(gibPages/2, gibPages/2+1, gibPages)
+	checkGrowth(gibPages-1, gibPages, 2*gibPages-2) // the last doubling
+	checkGrowth(gibPages, gibPages+1, 2*gibPages)   // the first fixed step, which equals a doubling
+	checkGrowth(gibPages+1, gibPages+2, 2*gibPages+1)
+	checkGrowth(2*gibPages, 2*gibPages+1, 3*gibPages) // no doubling any more
+	checkGrowth(1000*gibPages, 1000*gibPages+1, 1001*gibPages)
+	checkGrowth(2*gibPages, 5*gibPages, 5*gibPages) // one huge value
 }
 
 func TestDataFile_GrowsMinimallyOnFullDisk(t *testing.T) {

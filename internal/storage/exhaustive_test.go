@@ -180,8 +180,8 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 			if testing.Short() && n > 1 && number%17 != 0 {
 				continue
 			}
-			i, r := playSequence(t, start, nthSequence(number, n)).cutPowerAtEachOp(sequenceName(nthSequence(number, n)))
-			images, replayed = images+i, replayed+r
+			sequenceImages, sequenceReplayed := playSequence(t, start, nthSequence(number, n)).cutPowerAtEachOp(sequenceName(nthSequence(number, n)))
+			images, replayed = images+sequenceImages, replayed+sequenceReplayed
 		}
 	}
 	t.Logf("%d crash images, %d with records to replay", images, replayed)

@@ -39,8 +39,8 @@ type verifiedBits [verifiedBlockPages / 64]atomic.Uint64
 
 // newFileView returns a view of the first pageCount pages of file, with one reference. prev is the
 // view that it replaces, or nil.
-func newFileView(file *sharedFile, pages int64, prev *fileView, mapped bool) (*fileView, error) {
-	v := &fileView{file: file, pages: pages}
+func newFileView(file *sharedFile, pageCount int64, prev *fileView, mapped bool) (*fileView, error) {
+	v := &fileView{file: file, pages: pageCount}
 	v.refs.Store(1)
 	if mapped {
 		if err := v.mapFile(prev); err != nil {

@@ -276,8 +276,8 @@ func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 // storage.Check finds it, that is, if the page is in use. The error may name an earlier page, where
 // the corrupt page's overflow run starts. Pages 0 and 1 are reserved and never exported.
 func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
-	for _, kind := range []string{"plain", "encrypted"} {
-		b := newBackupFixture(t, 8, memfs.New(), pageModes[kind])
+	for _, mode := range []string{"plain", "encrypted"} {
+		b := newBackupFixture(t, 8, memfs.New(), pageModes[mode])
 		b.write(ifShort(25, 150))
 		x, err := b.env.Export()
 		must(t, err)
@@ -287,7 +287,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			if _, err := exportAll(b.env, no); err != nil {
 				// an export must be able to start at any page, even inside an overflow run or a
 				// section
-				t.Fatalf("%s, from page %d on: %v", kind, no, err)
+				t.Fatalf("%s, from page %d on: %v", mode, no, err)
 			}
 			flip := func(file []byte) []byte { file[int(no)*page.SizeBytes+100]++; return file }
 			b.disk.Corrupt(storagetest.Dir+"/data", flip)
@@ -301,7 +301,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			}))
 			damage, reported := errors.AsType[*storage.CorruptError](err)
 			if reported != (checkErr != nil) || reported && damage.Page > no || b.env.Failed() != nil {
-				t.Fatalf("%s, page %d: Export = %v, Check = %v, want them to agree", kind, no, err, checkErr)
+				t.Fatalf("%s, page %d: Export = %v, Check = %v, want them to agree", mode, no, err, checkErr)
 			}
 			if !reported {
 				unusedPages++
@@ -309,7 +309,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			b.disk.Corrupt(storagetest.Dir+"/data", func(file []byte) []byte { file[int(no)*page.SizeBytes+100]--; return file })
 		}
 		if count, err := exportAll(b.env, 0); err != nil || unusedPages == 0 || count >= int(x.Pages())-2 {
-			t.Errorf("%s: exported %d of %d pages, %d pages are unused, error %v; want some unused pages, and the export to skip them", kind, count, x.Pages(), unusedPages, err)
+			t.Errorf("%s: exported %d of %d pages, %d pages are unused, error %v; want some unused pages, and the export to skip them", mode, count, x.Pages(), unusedPages, err)
 		}
 	}
 }

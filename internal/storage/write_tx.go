@@ -78,11 +78,11 @@ func (tx *WriteTx) Base() *Pending { return tx.w.pending }
 // Includes reports whether the changes of earlierTx are certain to be durable if tx commits. They
 // are if earlierTx is tx itself, is the pending commit that tx builds on, or is already durable.
 // earlierTx must be tx, a transaction that has ended, or nil, for which Includes returns false.
-func (tx *WriteTx) Includes(earlier *WriteTx) bool {
-	if earlier == nil || earlier == tx {
-		return earlier == tx
+func (tx *WriteTx) Includes(earlierTx *WriteTx) bool {
+	if earlierTx == nil || earlierTx == tx {
+		return earlierTx == tx
 	}
-	return earlier.committed && (earlier.commit == tx.Base() || earlier.commit.Done() && earlier.commit.Wait() == nil)
+	return earlierTx.committed && (earlierTx.commit == tx.Base() || earlierTx.commit.Done() && earlierTx.commit.Wait() == nil)
 }
 
 // Prepare does some of Commit's encoding work in advance. It is meant to use the idle time while

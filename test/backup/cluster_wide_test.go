@@ -37,8 +37,8 @@ func deleteCommand(id, changeVector string) object {
 // compareExchangeCommand returns a write of a compare-exchange value for a cluster-wide
 // transaction. raftIndex is the Raft index of the value's last write; 0 means that the value is
 // expected to be new.
-func compareExchangeCommand(key string, index uint64, value int) object {
-	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
+func compareExchangeCommand(key string, raftIndex uint64, value int) object {
+	return object{"Type": "CompareExchangePUT", "Id": key, "Index": raftIndex, "Document": object{"Object": value}}
 }
 
 // runClusterTx runs a cluster-wide transaction, checks that the response has the status wantStatus,
@@ -77,9 +77,9 @@ func (n *testNode) createWithGuards(database string) {
 }
 
 // backUpOnce takes a backup of the given type (see backupTypes) into folder, without a backup task.
-func (n *testNode) backUpOnce(database, kind, folder string) {
+func (n *testNode) backUpOnce(database, backupType, folder string) {
 	n.t.Helper()
-	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
+	request := object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}
 	n.awaitCompleted(database, n.mustRequest("POST", "/databases/"+database+"/admin/backup", request))
 }
 
@@ -107,8 +107,8 @@ func (n *testNode) wantGuards(database string) {
 // The atomic guards work after a restore into another cluster. They also survive a backup of the
 // restored database, and a second restore that encrypts it.
 func TestRestore_KeepsAtomicGuards(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
 			from.createDatabase("Busy", 1, nil)
@@ -119,9 +119,9 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 			}
 			from.createWithGuards("Shop")
 			first, second := t.TempDir(), t.TempDir()
-			from.backUpOnce("Shop", kind, first)
+			from.backUpOnce("Shop", backupType, first)
 			to.restore("Copy", first, nil)
-			to.backUpOnce("Copy", kind, second)
+			to.backUpOnce("Copy", backupType, second)
 			to.wantGuards("Copy")
 			to.restore("Encrypted", second, object{"EncryptionKey": testKey(1)})
 			to.wantGuards("Encrypted")
@@ -205,11 +205,11 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			awaitShipped()
 			var points []object
 			var wants []backuptest.Contents
-			var index uint64
+			var countRaftIndex uint64
 			for i := range 6 {
 				n.mustRequest("PUT", "/databases/Shop/docs?id=orders%7C", object{})
-				index = n.runClusterTx(http.StatusCreated, "Shop",
-					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", index, i))
+				countRaftIndex = n.runClusterTx(http.StatusCreated, "Shop",
+					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", countRaftIndex, i))
 				point := object{"Transaction": n.db("Shop").Env().LastCommit().Tx}
 				if i%2 == 0 {
 					point = object{"PointInTime": time.Now().UTC()}

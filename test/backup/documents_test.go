@@ -17,10 +17,10 @@ import (
 // counter and a time series, and backs it up. backupType is "Snapshot" (a copy of the pages) or
 // "Backup" (a logical dump). If encrypted is true, both the database and the backup are encrypted.
 // It returns the request properties that identify the backup.
-func createShopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
+func createShopWithBackup(n *testNode, backupType string, encrypted bool) (source object) {
 	n.t.Helper()
 	folder := n.t.TempDir()
-	source, definition := object{"BackupLocation": folder}, object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
+	source, definition := object{"BackupLocation": folder}, object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}
 	if key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32))); encrypted {
 		source["BackupEncryptionSettings"], definition["BackupEncryptionSettings"] = object{"Key": key}, object{"Key": key, "EncryptionMode": "UseProvidedKey"}
 	}
@@ -51,11 +51,11 @@ const documentsPath = "/admin/restore/documents"
 // back users/1 with its extensions, and keeps the newer users/2. A restore by ID then finds users/1
 // unchanged and restores users/2, whose newer version is saved as a revision.
 func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
-	for _, kind := range []string{"Snapshot", "Backup"} {
+	for _, backupType := range []string{"Snapshot", "Backup"} {
 		for name, encrypted := range map[string]bool{"plain": false, "encrypted": true} {
-			t.Run(kind+"/"+name, func(t *testing.T) {
+			t.Run(backupType+"/"+name, func(t *testing.T) {
 				n := startNode(t)
-				source := createShopWithBackup(n, kind, encrypted)
+				source := createShopWithBackup(n, backupType, encrypted)
 				n.mustRequest("DELETE", "/databases/Shop/docs?id=users/1", nil)
 				n.mustRequest("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Later","@metadata":{"@collection":"Users"}}`)
 

@@ -17,13 +17,13 @@ import (
 // second full backup, taken while a restore of the first is paused, must nevertheless not delete
 // the first. The next backup after the restore deletes it.
 func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
 			n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
 			defer proceed()
-			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
+			s := newShop(n, "Shop", t.TempDir(), backupType, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
 			s.backUp(true)
 			want := n.contents("Shop")
 			started := n.mustRequest("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
@@ -94,8 +94,8 @@ func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 }
 
 func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			n, folder := startNode(t), t.TempDir()
 			n.createDatabase("shop", 1, nil)
@@ -119,7 +119,7 @@ func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
 			// soon as it opens.
 			n.mustRequest("POST", "/databases/shop/admin/indexes/stop", nil)
 			n.mustRequest("PUT", "/databases/shop/docs?id=two", note)
-			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
+			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}))
 			n.restore("copy", folder, nil)
 			wantResults("copy", 2)
 		})

@@ -38,11 +38,11 @@ func (n *testNode) wantRestoreFails(name, folder string, extra object, parts ...
 }
 
 func TestRestore_FailsWithTheNameOfADamagedFile(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			n := startNode(t)
-			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"SnapshotSettings": object{"ExcludeIndexes": true}})
+			s := newShop(n, "Shop", t.TempDir(), backupType, nil, object{"SnapshotSettings": object{"ExcludeIndexes": true}})
 			s.backUpChain()
 			for _, name := range listFiles(t, s.folder) {
 				if !needsFile(t, n, s.folder, name) {
@@ -165,14 +165,14 @@ func (d gatedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
 }
 
 func TestRestore_LeavesNothingWhenCanceledOrDeleted(t *testing.T) {
-	for _, kind := range backupKinds {
+	for _, backupType := range backupTypes {
 		for _, action := range []string{"cancel", "delete"} {
-			t.Run(kind+"/"+action, func(t *testing.T) {
+			t.Run(backupType+"/"+action, func(t *testing.T) {
 				t.Parallel()
 				disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
 				n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
 				defer proceed()
-				s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
+				s := newShop(n, "Shop", t.TempDir(), backupType, nil, nil)
 				s.backUp(true)
 				started := n.mustRequest("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
 				id := decode[struct{ OperationID int64 }](t, started).OperationID
@@ -209,15 +209,15 @@ func TestRestore_LeavesNothingWhenCanceledOrDeleted(t *testing.T) {
 func TestRestore_PowerCuts(t *testing.T) {
 	seed := uint64(intFromEnv("SEED", int(time.Now().UnixNano()%1e9)))
 	for name, tt := range map[string]struct {
-		kind  string
-		extra object
+		backupType string
+		extra      object
 	}{"snapshot": {"Snapshot", nil}, "converted": {"Snapshot", object{"Encrypted": true}}, "logical": {"Backup", nil}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			t.Logf("SEED=%d", seed)
 			disk, rng := memfs.New(memfs.Record()), rand.New(rand.NewPCG(seed, 0))
 			n := startNodeOn(t, disk, "/data")
-			s := newShop(n, "Shop", "/backups", tt.kind, nil, nil)
+			s := newShop(n, "Shop", "/backups", tt.backupType, nil, nil)
 			s.backUpChain()
 			want := n.contents("Shop")
 			n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
@@ -237,9 +237,9 @@ func TestRestore_PowerCuts(t *testing.T) {
 				await(t, fmt.Sprintf("the restore that was cut at operation %d is complete or deleted", op), func() bool {
 					state := restarted.Server.Cluster().State()
 					d, exists := state.Database("Copy")
-					_, taken := state.DatabaseID("Copy")
+					_, nameTaken := state.DatabaseID("Copy")
 					finished = exists && !d.IsRestoring()
-					return finished || !taken
+					return finished || !nameTaken
 				})
 				if _, err := crashed.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == lastOp || !errors.Is(err, fs.ErrNotExist)) {
 					t.Fatalf("cut at operation %d of %d: the database was deleted, and Stat of its directory returns %v; want no directory, and a complete database after the last operation", op, lastOp, err)

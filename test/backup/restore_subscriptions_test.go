@@ -22,11 +22,11 @@ func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 		n.mustRequest("PUT", "/databases/"+shop+"/subscriptions", object{"Name": "welcome", "Query": "from Users", "ChangeVector": "LastDocument", "Deletes": true})
 		put(shop, 2, 5)
 		n.mustRequest("DELETE", "/databases/"+shop+"/docs?id=users/3", nil)
-		for _, kind := range []string{"Backup", "Snapshot"} {
-			folder, copied := t.TempDir(), shop+"-"+kind
+		for _, backupType := range []string{"Backup", "Snapshot"} {
+			folder, copied := t.TempDir(), shop+"-"+backupType
 			key := object{"EncryptionMode": "UseProvidedKey", "Key": "c3Vic2NyaXB0aW9ucy1nby1vbi0zMi1ieXRlcy1rZXk="}
 			n.awaitCompleted(shop, n.mustRequest("POST", "/databases/"+shop+"/admin/backup", object{
-				"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key,
+				"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key,
 			}))
 			n.restore(copied, folder, object{"BackupEncryptionSettings": key})
 			n.mustRequest("POST", "/databases/"+copied+"/admin/restore/resume-tasks", nil)

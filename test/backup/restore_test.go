@@ -29,7 +29,7 @@ const (
 
 // backupTypes lists the values of BackupType: "Snapshot" copies the database's pages, and "Backup"
 // is a logical backup, which is a dump.
-var backupKinds = []string{"Snapshot", "Backup"}
+var backupTypes = []string{"Snapshot", "Backup"}
 
 // testKey returns a base64-encoded encryption key that consists of 32 times the byte b.
 func testKey(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
@@ -46,7 +46,7 @@ type shop struct {
 // newShop creates a shop whose task takes backups of the given type (see backupTypes). record and
 // definition hold additional properties for the database record and the backup task, and may be
 // nil.
-func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
+func newShop(n *testNode, name, folder, backupType string, record, definition object) *shop {
 	n.t.Helper()
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
 	n.createDatabase(name, 1, mergeInto(decode[object](n.t, backuptest.Record), record))
@@ -54,7 +54,7 @@ func newShop(n *testNode, name, folder, kind string, record, definition object) 
 	n.mustRequest("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plaintextMarker})
 	s.applyRandomChanges()
 	s.task = decode[struct{ TaskID uint64 }](n.t, n.mustRequest("POST", "/databases/"+name+"/admin/periodic-backup", mergeInto(object{
-		"Name": "nightly", "BackupType": kind, "FullBackupFrequency": "0 0 29 2 *", "IncrementalBackupFrequency": "1 0 29 2 *", "SkipDrill": true,
+		"Name": "nightly", "BackupType": backupType, "FullBackupFrequency": "0 0 29 2 *", "IncrementalBackupFrequency": "1 0 29 2 *", "SkipDrill": true,
 		"LocalSettings": object{"FolderPath": folder},
 	}, definition))).TaskID
 	return s
@@ -138,7 +138,7 @@ func hasPlaintextMarker(t testing.TB, dir string) bool {
 // Each source is a combination of a database and a backup that are encrypted or not. It is restored
 // three times: with the encryption of the original (Same), unencrypted (Plain), and with a new key
 // (Rekeyed).
-func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
+func TestRestore_ConvertsEncryptionForEachBackupType(t *testing.T) {
 	databaseKey, backupKey, newKey := testKey(1), testKey(2), testKey(3)
 	sources := []struct {
 		name      string
@@ -152,9 +152,9 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 		{"backup-with-other-key", true, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
 		{"encrypted-database-plain-backup", true, object{"EncryptionMode": "None"}, databaseKey},
 	}
-	for _, kind := range backupKinds {
+	for _, backupType := range backupTypes {
 		for _, source := range sources {
-			t.Run(kind+"/"+source.name, func(t *testing.T) {
+			t.Run(backupType+"/"+source.name, func(t *testing.T) {
 				t.Parallel()
 				from, to, definition := startNode(t), startNode(t), object{}
 				if source.encrypted {
@@ -163,7 +163,7 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 				if source.settings != nil {
 					definition["BackupEncryptionSettings"] = source.settings
 				}
-				s := newShop(from, "Shop", t.TempDir(), kind, object{"Encrypted": source.encrypted}, definition)
+				s := newShop(from, "Shop", t.TempDir(), backupType, object{"Encrypted": source.encrypted}, definition)
 				s.backUpChain()
 				want, wantIndexes := from.contents("Shop"), backuptest.IndexDigest(t, from.db("Shop"))
 				encrypted := map[string]bool{"Same": source.encrypted, "Plain": false, "Rekeyed": true}
@@ -176,7 +176,7 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 				}
 				// The backup itself is not encrypted, but the pages in it are, so a wrong key is
 				// detected only when they are decrypted.
-				if kind == "Snapshot" && source.name == "encrypted-database-plain-backup" {
+				if backupType == "Snapshot" && source.name == "encrypted-database-plain-backup" {
 					for _, encrypted := range []bool{true, false} {
 						to.wantRestoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
 					}
@@ -217,17 +217,17 @@ func (n *testNode) listRestorePoints(source object) restorePoints {
 // backup, by the name of the last file to restore, and by the backup task. Only the two that name
 // the file of the full backup leave out the incremental one.
 func TestRestore_FindsBackupByFolderFileOrTask(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			n := startNode(t)
-			s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
+			s := newShop(n, "Shop", t.TempDir(), backupType, nil, nil)
 			s.backUp(true)
 			first := n.contents("Shop")
 			s.applyRandomChanges()
 			s.backUp(false)
 			second := n.contents("Shop")
-			newShop(n, "Other", s.folder, kind, nil, nil).backUp(true)
+			newShop(n, "Other", s.folder, backupType, nil, nil).backUp(true)
 
 			if all := n.listRestorePoints(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
 				t.Fatalf("restore points = %+v, want 2 databases and 3 backups", all)
@@ -351,11 +351,11 @@ func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 // has. Resuming enables only the tasks that were enabled in the backup, so the subscription "off"
 // stays disabled.
 func TestRestore_StartsWithTasksDisabled(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			n := startNode(t)
-			s := newShop(n, "Shop", t.TempDir(), kind, object{
+			s := newShop(n, "Shop", t.TempDir(), backupType, object{
 				"Expiration": object{"DeleteFrequencyInSec": 86400}, "Refresh": object{"RefreshFrequencyInSec": 86400},
 				"TimeSeries": object{"Collections": object{"None": object{"RawPolicy": object{"RetentionTime": object{"Value": 60, "Unit": "Second"}}}}},
 			}, nil)
@@ -393,16 +393,16 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 				putAndCountRevisions()
 			}
 			n.Server.ClusterTx().ExpireValues(t.Context())
-			if active, kept := activeTasks(), putAndCountRevisions(); len(active) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
-				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions, and the expired compare-exchange value still present", active, kept)
+			if active, revisionCount := activeTasks(), putAndCountRevisions(); len(active) > 0 || revisionCount != 5 || n.contents("Copy")["cluster value expired"] == "" {
+				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions, and the expired compare-exchange value still present", active, revisionCount)
 			}
 			n.mustRequest("GET", "/databases/Copy/docs?id=expired", nil)
 			wantContains(t, n.mustRequest("GET", "/databases", nil), `"TasksOff":true`)
 
 			wantContains(t, n.mustRequest("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
 			n.Server.ClusterTx().ExpireValues(t.Context())
-			if active, kept := activeTasks(), putAndCountRevisions(); !slices.Equal(active, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
-				t.Errorf("after resuming: active tasks = %v, revisions = %d; want the tasks that the restore disabled to be active, 3 revisions, and the expired compare-exchange value removed", active, kept)
+			if active, revisionCount := activeTasks(), putAndCountRevisions(); !slices.Equal(active, wantOff) || revisionCount != 3 || n.contents("Copy")["cluster value expired"] != "" {
+				t.Errorf("after resuming: active tasks = %v, revisions = %d; want the tasks that the restore disabled to be active, 3 revisions, and the expired compare-exchange value removed", active, revisionCount)
 			}
 			await(t, "the document has expired", func() bool {
 				status, _, _ := n.request("GET", "/databases/Copy/docs?id=expired", nil)
@@ -438,17 +438,17 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			}
 		}](t, n.mustRequest("GET", "/databases/"+database+"/docs?txMode=ClusterWide&id="+id, nil)).Results[0].Metadata.Vector
 	}
-	for _, kind := range backupKinds {
-		name, key := "Copy"+kind, testKey(9)
-		s := newShop(a, kind, t.TempDir(), kind, nil, nil)
-		if status, response := putClusterWide(a, kind, ""); status >= 300 {
+	for _, backupType := range backupTypes {
+		name, key := "Copy"+backupType, testKey(9)
+		s := newShop(a, backupType, t.TempDir(), backupType, nil, nil)
+		if status, response := putClusterWide(a, backupType, ""); status >= 300 {
 			t.Fatal(response)
 		}
 		s.backUpChain()
 		b.catchUp(a)
 		b.restore(name, s.folder, object{"ReplicationFactor": 3, "EncryptionKey": key})
-		backuptest.Equal(t, backuptest.Digest(t, b.db(name)), backuptest.Digest(t, a.db(kind)))
-		want := a.replicatedContents(kind)
+		backuptest.Equal(t, backuptest.Digest(t, b.db(name)), backuptest.Digest(t, a.db(backupType)))
+		want := a.replicatedContents(backupType)
 		for _, n := range nodes {
 			await(t, "all replicas are members", func() bool {
 				d, ok := n.Server.Cluster().State().Database(name)
@@ -481,8 +481,8 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 		// The known vector is the change vector of all writes that a database has. Subscriptions
 		// and clients rely on its entry for the original replica to see that the restored database
 		// has that replica's writes.
-		if kind == "Snapshot" {
-			wantKnownReplica(t, b, name, a.db(kind).ID())
+		if backupType == "Snapshot" {
+			wantKnownReplica(t, b, name, a.db(backupType).ID())
 		}
 		audit := b.mustRequest("GET", "/admin/audit", nil)
 		if wantContains(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {

@@ -118,7 +118,7 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	c.Cut(nodes.Between(0, nodes.Any, nodes.Everything)...)
 	defer c.Heal()
 	c.WaitUntil("C has replaced A", func() error {
-		members, err := completeGroupMembers(t.Context(), c, 1, movingDB)
+		members, err := membersIfGroupIsComplete(t.Context(), c, 1, movingDB)
 		if err == nil && slices.Contains(members, "A") {
 			err = fmt.Errorf("the members are %v, want them without A", members)
 		}

@@ -32,7 +32,7 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	var previous replicaContents
 	var members []string
 	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
-		if members, err = completeGroupMembers(t.Context(), c, 0, db); err != nil {
+		if members, err = membersIfGroupIsComplete(t.Context(), c, 0, db); err != nil {
 			return err
 		}
 		for i, tag := range members {
@@ -70,7 +70,7 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 // membersIfGroupIsComplete returns the tags of the members of the database db, as the given node
 // reports them. It returns an error unless the group has the expected number of members, and no
 // promotables or rehabs.
-func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
+func membersIfGroupIsComplete(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
 	}

@@ -85,7 +85,7 @@ func newHistory() *writeHistory {
 
 // writeUntilKilled runs the writers until acksBeforeKill writes are acknowledged, and then kills
 // the server while they are still writing.
-func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
+func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, acksBeforeKill int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -96,7 +96,7 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	for w := range killWriters {
 		writers.Go(func() {
 			for n := 0; h.write(ctx, t, s, loop, w, n); n++ {
-				if acked.Add(1) >= int64(writes) {
+				if acked.Add(1) >= int64(acksBeforeKill) {
 					once.Do(func() { close(killNow) })
 				}
 			}
@@ -106,7 +106,7 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	<-killNow
 	s.kill()
 	writers.Wait()
-	if got := acked.Load(); got < int64(writes) && !t.Failed() {
+	if got := acked.Load(); got < int64(acksBeforeKill) && !t.Failed() {
 		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.log())
 	}
 }

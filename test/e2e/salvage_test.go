@@ -80,7 +80,7 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 // documents that may be missing. salvage exits with 0 if nothing was damaged, with 1 if it found
 // damage, and with 2 if it failed.
 func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
-	dir, out := t.TempDir(), t.TempDir()
+	dir, outRoot := t.TempDir(), t.TempDir()
 	want := fillAndKillServer(t, dir)
 	databaseDir := filepath.Join(dir, "Databases", "wreck")
 
@@ -103,7 +103,7 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 			t.Errorf("%s: %d of %d documents are missing, want at most %d", scenario, missing, len(want), lostMax)
 		}
 	}
-	databaseOut := filepath.Join(out, "one")
+	databaseOut := filepath.Join(outRoot, "one")
 	wantSalvaged("after the crash", []string{databaseDir, databaseOut}, databaseOut, 0, 0)
 	if code, text := runBinary(t, "salvage", databaseDir, databaseOut); code != 2 || !strings.Contains(text, "--force") {
 		t.Errorf("salvage into a nonempty directory: got exit code %d, want 2 and a hint about --force\n%s", code, text)
@@ -119,7 +119,7 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 	wantSalvaged("without headers", []string{"--force", databaseDir, databaseOut}, databaseOut, 1, 0)
 	destroyPages(t, filepath.Join(databaseDir, "data"))
 	// Pass the server's data directory, as a user would without knowing its layout.
-	serverOut := filepath.Join(out, "all")
+	serverOut := filepath.Join(outRoot, "all")
 	wantSalvaged("with pages destroyed", []string{dir, serverOut}, filepath.Join(serverOut, "Databases", "wreck"), 1, 250)
 }
 

@@ -218,11 +218,11 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 }
 
 func TestKafka_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
-	settings, certificate := brokerTLS()
+	tlsConfig, certificate := brokerTLS()
 	mayRead := kfake.ACL{
 		Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true,
 	}
-	broker := startKafka(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
+	broker := startKafka(t, kfake.TLS(tlsConfig), kfake.EnableSASL(), kfake.EnableACLs(),
 		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"),
 		kfake.User("PLAIN", "reader", "hunter2", mayRead))
 	caOption := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))

@@ -292,8 +292,8 @@ func TestRabbitMQ_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
 	defer c.Close()
 	wantUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")
 
-	settings, certificate := brokerTLS()
-	secured := tls.NewListener(outside.Listen(t), settings)
+	tlsConfig, certificate := brokerTLS()
+	secured := tls.NewListener(outside.Listen(t), tlsConfig)
 	go proxyTLS(t, secured, address)
 	o = rabbitOptions("amqps://all:hunter2@" + secured.Addr().String())
 	wantReport(o, "unknown authority")

@@ -91,8 +91,8 @@ func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 			}
 		}
 		o, base, caOption := db.options(), db.connectionString(), s.byDialect(";Root Certificate=", ";SslCa=")
-		certificate, _ := sqlIdentity()
-		otherCertificate, _ := newSQLIdentity()
+		certificate, _ := sqlServerCertificate()
+		otherCertificate, _ := newSelfSignedCertificate()
 		wantConnect(o, base, "")
 		wantConnect(o, (&url.URL{Scheme: s.byDialect("postgres", "mysql"), User: url.UserPassword(db.name, sqlPassword), Host: db.proxy.Address, Path: db.name}).String(),
 			"")

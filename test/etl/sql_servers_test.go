@@ -63,9 +63,9 @@ var (
 
 // sqlServerCertificate returns the certificate for 127.0.0.1 that both servers use, and its key, in
 // PEM format.
-var sqlIdentity = sync.OnceValues(newSQLIdentity)
+var sqlServerCertificate = sync.OnceValues(newSelfSignedCertificate)
 
-func newSQLIdentity() (certificate, key string) {
+func newSelfSignedCertificate() (certificate, key string) {
 	private, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
 	c.Subject.CommonName = "test"
@@ -86,7 +86,7 @@ func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
 	mustRun(t, outside.Unprivileged(t, dir,
 		serverCommand(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
-	certificate, key := sqlIdentity()
+	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "data/server.crt", certificate)
 	writeServerFile(t, dir, "data/server.key", key)
 	writeServerFile(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
@@ -138,7 +138,7 @@ func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
 	mustRun(t, outside.Unprivileged(t, dir,
 		serverCommand(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
-	certificate, key := sqlIdentity()
+	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "server.crt", certificate)
 	writeServerFile(t, dir, "server.key", key)
 }

@@ -18,13 +18,13 @@ import (
 
 // wantDrain requests the drain status of the node with the given tag from host. It checks that
 // SafeToStop equals wantSafe, and that the response contains texts.
-func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
+func (c *testCluster) wantDrain(host, tag string, wantSafe bool, texts ...string) {
 	c.t.Helper()
 	body := c.mustDo(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
 	var progress membership.DrainProgress
 	must(c.t, json.Unmarshal([]byte(body), &progress))
-	if progress.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
-		c.t.Errorf("got %s, want SafeToStop %t and %q", body, safe, texts)
+	if progress.SafeToStop != wantSafe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+		c.t.Errorf("got %s, want SafeToStop %t and %q", body, wantSafe, texts)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 		write("a", 8)
 		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, documentCount))
 		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, documentCount-1))
-		if got := c.nodes["a"].Cluster().State(); got.Voters() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
+		if got := c.nodes["a"].Cluster().State(); got.VoterCount() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
 			t.Errorf("the nodes are %+v, and the members %v; want 3 voters and 3 members", got.Nodes, c.members("shop"))
 		}
 	})

@@ -189,10 +189,10 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 		c.awaitGroup("CA -B")
 		c.restartAndHeal("b")
 		c.awaitGroup("CA")
-		written := stop()
+		accountCount := stop()
 		<-time.After(3 * time.Second)
 		for _, host := range []string{"a", "c"} {
-			c.wantContains(host, "/databases/shop/stats", fmt.Sprintf(`"CountOfDocuments":%d,`, written+1))
+			c.wantContains(host, "/databases/shop/stats", fmt.Sprintf(`"CountOfDocuments":%d,`, accountCount+1))
 			c.wantContains(host, "/databases/shop/docs?id=only/b")
 		}
 		for _, host := range hosts {
@@ -283,8 +283,8 @@ func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
 // space again, without a restart.
 func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 	runObserverTest(t, nil, func(c *testCluster) {
-		faults := c.nodes["a"].faultyFS
-		faults.Fail(func(op errorfs.Op) error {
+		faultyFS := c.nodes["a"].faultyFS
+		faultyFS.Fail(func(op errorfs.Op) error {
 			if op.HasKind(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "shop/data") {
 				return vfs.ErrNoSpace
 			}
@@ -296,7 +296,7 @@ func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 		must(c.t, err)
 		<-time.After(5 * time.Second)
 		c.awaitGroup("BC -A")
-		faults.Fail(func(errorfs.Op) error { return nil })
+		faultyFS.Fail(func(errorfs.Op) error { return nil })
 		c.awaitGroup("BC")
 	})
 }

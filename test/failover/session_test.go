@@ -20,7 +20,7 @@ func countAccounts(t *testing.T, s *client.Session) (int, string, error) {
 
 // wantAccountCountFromNode checks that a query in s finds want accounts, and is served by the node
 // with the tag wantNode.
-func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
+func wantAccountCountFromNode(t *testing.T, s *client.Session, want int, wantNode string) {
 	t.Helper()
 	if n, node, err := countAccounts(t, s); n != want || node != wantNode || err != nil {
 		t.Errorf("%d accounts on node %q, %v; want %d on %s", n, node, err, want, wantNode)
@@ -46,11 +46,11 @@ func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 		c.network.Cut("b")
 		s := saveAccount(t, c)
 		c.setFault("a", faultDown)
-		wantCount(t, s, 2, "C")
-		wantCount(t, c.store.SessionWith(client.SessionOptions{After: s.Position()}), 2, "C")
-		wantCount(t, c.store.Session(), 1, "B")
+		wantAccountCountFromNode(t, s, 2, "C")
+		wantAccountCountFromNode(t, c.store.SessionWith(client.SessionOptions{After: s.Position()}), 2, "C")
+		wantAccountCountFromNode(t, c.store.Session(), 1, "B")
 		c.healAndSettle()
-		wantCount(t, c.store.Session(), 2, "A")
+		wantAccountCountFromNode(t, c.store.Session(), 2, "A")
 	})
 }
 
@@ -65,7 +65,7 @@ func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 		}
 		c.network.HealAll()
 		<-time.After(10 * time.Second)
-		wantCount(t, s, 2, "B")
+		wantAccountCountFromNode(t, s, 2, "B")
 	})
 }
 

@@ -204,7 +204,7 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 		}
 		c.wantEverywhere("/docs?id=notes/1&metadataOnly=true", "notes/1")
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=again", `{}`)
-		wantCount(t, c.store.Session(), 1, "A")
+		wantAccountCountFromNode(t, c.store.Session(), 1, "A")
 	})
 }
 

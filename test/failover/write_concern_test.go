@@ -232,17 +232,17 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		sendSamples := func(placeholders *strings.Replacer, want func(host, request, body string, header ...string)) {
+		sendSamples := func(placeholders *strings.Replacer, sendAndCheck func(host, request, body string, header ...string)) {
 			for _, s := range writeSamples() {
 				method, path := s.methodAndPath()
 				path = strings.Replace(path, "{db}/studio", "{db}-empty/studio", 1)
-				want("a", method+" "+placeholders.Replace(path)+s.query, placeholders.Replace(s.body))
+				sendAndCheck("a", method+" "+placeholders.Replace(path)+s.query, placeholders.Replace(s.body))
 			}
 		}
-		healthy, broken := c.prepareWriteSampleDatabases("healthy"), c.prepareWriteSampleDatabases("broken")
-		sendSamples(healthy, c.wantAcknowledged)
+		healthyPlaceholders, brokenPlaceholders := c.prepareWriteSampleDatabases("healthy"), c.prepareWriteSampleDatabases("broken")
+		sendSamples(healthyPlaceholders, c.wantAcknowledged)
 		c.isolate("b") // A and C are still a majority of the cluster
-		sendSamples(broken, c.wantUnknownOutcome)
+		sendSamples(brokenPlaceholders, c.wantUnknownOutcome)
 
 		// Requests that write no documents need no other replica. The last of them resets the
 		// database's settings, after which a write needs no majority either.

@@ -101,20 +101,20 @@ func (c *checker) findAcyclic() []bool {
 //     otherwise ReadSkew. If the single edge is a real-time edge, the anomaly is RealTime instead.
 //     If e is about a set and the path has no writeRead edge, it is Phantom.
 //   - Several readWrite edges: WriteSkew, or Phantom if one of them is about a set.
-func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
+func (c *checker) classifyCycle(source int, e edge) (Kind, []edge) {
 	if e.kind != readWrite {
-		if path := c.shortestPath(e.to, from, writeWrite); path != nil && e.kind == writeWrite {
+		if path := c.shortestPath(e.to, source, writeWrite); path != nil && e.kind == writeWrite {
 			return DirtyWrite, path
 		}
-		if path := c.shortestPath(e.to, from, writeWrite, writeRead); path != nil {
+		if path := c.shortestPath(e.to, source, writeWrite, writeRead); path != nil {
 			return DirtyRead, path
 		}
-		if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
+		if path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge); path != nil {
 			return RealTime, path
 		}
 		return "", nil // a cycle with a readWrite edge is found when the search starts at that edge
 	}
-	if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
+	if path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge); path != nil {
 		switch {
 		case path[0].kind == realTimeEdge && len(path) == 1:
 			return RealTime, path
@@ -125,7 +125,7 @@ func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 		}
 		return ReadSkew, path
 	}
-	path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge, readWrite)
+	path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge, readWrite)
 	if isSet(e.key) || slices.ContainsFunc(path, func(e edge) bool { return e.kind == readWrite && isSet(e.key) }) {
 		return Phantom, path
 	}

@@ -358,10 +358,10 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 	if from == nil || to == nil {
 		return errMustFail
 	}
-	key, newKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
-	attachment, exists := from.attachments[key]
-	_, taken := to.attachments[newKey]
-	if move && from == to && key == newKey && in.Name != in.ToName {
+	fromNameKey, toNameKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
+	attachment, exists := from.attachments[fromNameKey]
+	_, taken := to.attachments[toNameKey]
+	if move && from == to && fromNameKey == toNameKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
 	if !exists || taken {
@@ -370,13 +370,13 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 	to.beginWrite()
 	if move {
 		from.beginWrite()
-		delete(from.attachments, key)
+		delete(from.attachments, fromNameKey)
 		if from != to {
 			m.endWrite(fromKey)
 		}
 	}
 	attachment.name = in.ToName
-	to.attachments[newKey] = attachment
+	to.attachments[toNameKey] = attachment
 	m.endWrite(toKey)
 	return nil
 }

@@ -33,7 +33,7 @@ type recordedRun struct {
 // recordRun runs actionCount actions drawn from seed, with occasional flushes and syncs between
 // them. Every second seed compresses all documents, every third uses encryption, and every fourth
 // purges the revisions of a deleted document.
-func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
+func recordRun(t *testing.T, seed uint64, actionCount int) *recordedRun {
 	t.Helper()
 	run := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
 	h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel(), options: modelOptions(run.disk)}
@@ -46,7 +46,7 @@ func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	run.options = h.options
 	h.open()
 	run.addState(h)
-	for range actions {
+	for range actionCount {
 		run.started = append(run.started, run.disk.OpCount())
 		h.runAlone(h.gen.next())
 		run.acked = append(run.acked, run.disk.OpCount())

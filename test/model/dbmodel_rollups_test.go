@@ -116,9 +116,9 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 // count.
 func expectedRollup(source, existing entries, frame, cutoff, now timeseries.Instant) entries {
 	rollups := entries{}
-	for at, sum := range existing {
+	for at, values := range existing {
 		if at < cutoff {
-			rollups[at] = sum
+			rollups[at] = values
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(source)) {

@@ -165,7 +165,7 @@ func TestReleased_GoProgramWorks(t *testing.T) {
 
 // The program runs with versions 5 and 7 of RavenDB's official Node.js client, which test/e2e
 // installs under the names ravendb-5 and ravendb-7.
-func TestReleased_NodeProgramWorks(t *testing.T) {
+func TestReleased_NodeJSProgramWorks(t *testing.T) {
 	skipUnlessInstalled(t, "node")
 	program, err := filepath.Abs(filepath.Join(testdata, "program.mjs"))
 	must(t, err)

@@ -56,7 +56,7 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
 	t.Logf("%.1f s, heap %d MB", report.ElapsedSeconds, mem.HeapSys>>20)
-	wantTexts(t, dir+"-out/"+salvage.DocumentsName, wantHashes)
+	wantDocumentHashes(t, dir+"-out/"+salvage.DocumentsName, wantHashes)
 }
 
 // hugeBody returns the JSON text of a document of about n bytes, whose content depends on seed.
@@ -95,7 +95,7 @@ func newOverflowRun(at page.No, value []byte) []byte {
 
 // wantDocumentHashes checks that for each of wantHashes, the dump in the named file has a document
 // whose first 100 MB have that hash. It removes the hashes that it finds from the map.
-func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
+func wantDocumentHashes(t *testing.T, name string, wantHashes map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)
 	must(t, err)

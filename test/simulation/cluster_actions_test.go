@@ -172,13 +172,13 @@ func changeMembers(c *client) error {
 	change := cluster.MemberChange{}
 	tags := tagsByAddress(c.proc)
 	spare := c.sim.nodes[len(c.sim.nodes)-1]
-	tag, isMember := tags[spare.address]
+	tag, inCluster := tags[spare.address]
 	switch {
-	case isMember && c.sim.seed%2 == 0:
+	case inCluster && c.sim.seed%2 == 0:
 		// with an even seed the spare node may have a replica, whose unreplicated writes would be
 		// lost with it
 		return errSkipped
-	case !isMember:
+	case !inCluster:
 		change.Add = &cluster.NewNode{Address: spare.address}
 	case c.rand.IntN(2) == 0:
 		node, _ := c.proc.Cluster().State().Node(tag)

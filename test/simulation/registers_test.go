@@ -118,16 +118,16 @@ func readValueRegisters(c *client) error {
 // value's last change. The new value is the action's number plus one, so that it is unique and not 0.
 func writeValueRegister(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
-	var index uint64
+	var loadedIndex uint64
 	err := c.errOrDied(c.proc.Cluster().ViewValues(dbName, func(v *values.View) error {
 		found, _, err := v.Get(key)
-		index, op.Reads[key], op.Writes[key] = found.Index, parseRegister(found.Value), c.number+1
+		loadedIndex, op.Reads[key], op.Writes[key] = found.Index, parseRegister(found.Value), c.number+1
 		return err
 	}))
 	if err != nil {
 		return err
 	}
-	cmd, err := values.NewPutCompareExchange(dbName, key, index, fmt.Append(nil, op.Writes[key]), nil)
+	cmd, err := values.NewPutCompareExchange(dbName, key, loadedIndex, fmt.Append(nil, op.Writes[key]), nil)
 	if err != nil {
 		return err
 	}
@@ -185,15 +185,15 @@ func swapDocumentRegisters(c *client) error {
 	}
 	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
 		cmd := values.Transaction{Name: dbName}
-		var seen []string
+		var loadedVectors []string
 		for _, id := range sortedKeys(op.Writes) {
 			write := values.DocumentWrite{ID: id}
 			if op.Writes[id] != 0 {
 				write.Document = fmt.Appendf(nil, `{"Object":%d,"@metadata":{"@collection":"Decided"}}`, op.Writes[id])
 			}
-			cmd.Documents, seen = append(cmd.Documents, write), append(seen, vectors[id])
+			cmd.Documents, loadedVectors = append(cmd.Documents, write), append(loadedVectors, vectors[id])
 		}
-		_, _, err := c.proc.ClusterTx().Transact(ctx, requestID, cmd, seen)
+		_, _, err := c.proc.ClusterTx().Transact(ctx, requestID, cmd, loadedVectors)
 		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 			return false, nil
 		}

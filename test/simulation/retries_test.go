@@ -29,9 +29,9 @@ func retryIncrement(c *client) error {
 	return c.sim.model.trackIncrement(id, n, func() error {
 		err := c.runCommand(batch())
 		sleep(time.Duration(c.rand.IntN(50)) * time.Millisecond)
-		tag, _ := c.db.Store().LastWriter()
+		firstNodeTag, _ := c.db.Store().LastWriter()
 		next := c.sim.nodes[c.rand.IntN(len(c.sim.nodes))].current()
-		if db := next.db(c.ctx); db != nil && next.errOrDied(db.Do(c.ctx, batch(tag))) == nil {
+		if db := next.db(c.ctx); db != nil && next.errOrDied(db.Do(c.ctx, batch(firstNodeTag))) == nil {
 			return nil
 		}
 		return err

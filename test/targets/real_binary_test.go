@@ -109,14 +109,14 @@ func (n *node) documents(database string) (entries []string) {
 // must restore the database from each target. The backup type is "Snapshot" for a copy of the
 // database's pages, or "Backup" for a logical backup, which is an export.
 func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
-	for _, kind := range []string{"Snapshot", "Backup"} {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range []string{"Snapshot", "Backup"} {
+		t.Run(backupType, func(t *testing.T) {
 			s3, azure, sftp := s3Server.newDestination(t).S3, azureServer.newDestination(t).Azure, sftpServer.newDestination(t).SFTP
 			encryption := object{"EncryptionMode": "UseProvidedKey", "Key": base64.StdEncoding.EncodeToString(targettest.Random(1, 32))}
 			attachment := targettest.Random(2, objstore.PartBytesDefault+1000)
 			first := startNode(t)
 			first.backUp(object{
-				"Name": "offsite", "BackupType": kind, "Continuous": kind == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
+				"Name": "offsite", "BackupType": backupType, "Continuous": backupType == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
 				"BackupEncryptionSettings": encryption, "S3Settings": s3, "AzureSettings": azure, "SftpSettings": sftp,
 			}, attachment)
 			want := first.documents("Shop")

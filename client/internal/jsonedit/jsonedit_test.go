@@ -95,7 +95,7 @@ func mustMarshal(t *rapid.T, v any) []byte {
 // For any two objects a and b, Overlay(a, a, b) equals b, because the original has no unknown
 // members to preserve. Overlay(b, a, a) keeps all values of b, because nothing has changed.
 // Differences finds something exactly when a and b differ.
-func TestOverlay_PropertiesHoldForGeneratedObjects(t *testing.T) {
+func TestOverlay_InvariantsHoldForGeneratedObjects(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := mustMarshal(t, drawObject(t, 2, "before")), mustMarshal(t, drawObject(t, 2, "after"))
 		check := func(original, before, after, want []byte) {
@@ -120,16 +120,16 @@ func TestOverlay_PropertiesHoldForGeneratedObjects(t *testing.T) {
 // addMissingMembers returns original plus the members of extra that original lacks. That is the
 // expected result of Overlay when before and after both equal extra.
 func addMissingMembers(t *rapid.T, original, extra []byte) map[string]json.RawMessage {
-	var o, s map[string]json.RawMessage
-	if json.Unmarshal(original, &o) != nil || json.Unmarshal(extra, &s) != nil {
+	var result, extraMembers map[string]json.RawMessage
+	if json.Unmarshal(original, &result) != nil || json.Unmarshal(extra, &extraMembers) != nil {
 		t.Fatal("inputs are not JSON objects")
 	}
-	for name, value := range s {
-		if _, ok := o[name]; !ok {
-			o[name] = value
+	for name, value := range extraMembers {
+		if _, ok := result[name]; !ok {
+			result[name] = value
 		}
 	}
-	return o
+	return result
 }
 
 // ParseObject accepts every object that encoding/json accepts and round-trips it, and overlaying an

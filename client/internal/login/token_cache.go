@@ -87,18 +87,18 @@ func (c *TokenCache) Get(ctx context.Context, origin, rejected string) (string, 
 			c.byOrigin[origin] = entry
 		}
 		old, now := *entry, c.now()
-		valid := now.Before(old.expires)
-		usable := valid && (now.Before(old.renewAt) || old.login != nil)
-		if !usable && old.login == nil {
+		unexpired := now.Before(old.expires)
+		useOldToken := unexpired && (now.Before(old.renewAt) || old.login != nil)
+		if !useOldToken && old.login == nil {
 			entry.login = &pendingLogin{done: make(chan struct{})}
 		}
 		c.mu.Unlock()
 
 		switch {
-		case usable:
+		case useOldToken:
 			return old.token, nil
 		case old.login == nil:
-			return c.renew(ctx, origin, entry, old.serverKey, valid)
+			return c.renew(ctx, origin, entry, old.serverKey, unexpired)
 		}
 		select {
 		case <-old.login.done:

@@ -12,15 +12,17 @@ import (
 // A BorrowedReader lends the caller's reader to the HTTP transport for one attempt. The transport
 // may keep reading the request body after the response has arrived; Release prevents that.
 type BorrowedReader struct {
-	abort func()
-	mu    sync.Mutex // guards the fields below, and is held during reads
-	in    io.Reader  // the caller's reader; nil after Release
-	err   error      // error that source returned, other than io.EOF
+	abort  func()
+	mu     sync.Mutex // guards the fields below, and is held during reads
+	source io.Reader  // the caller's reader; nil after Release
+	err    error      // error that source returned, other than io.EOF
 }
 
 // Borrow returns a BorrowedReader through which the transport can read source. abort unblocks a
 // pending read of source, and may be nil if reads return on their own.
-func Borrow(in io.Reader, abort func()) *BorrowedReader { return &BorrowedReader{in: in, abort: abort} }
+func Borrow(source io.Reader, abort func()) *BorrowedReader {
+	return &BorrowedReader{source: source, abort: abort}
+}
 
 var errReaderReleased = errors.New("the request is over")
 
@@ -28,10 +30,10 @@ var errReaderReleased = errors.New("the request is over")
 func (b *BorrowedReader) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.in == nil {
+	if b.source == nil {
 		return 0, errReaderReleased
 	}
-	n, err := b.in.Read(p)
+	n, err := b.source.Read(p)
 	if err != nil && err != io.EOF { // a wrapped io.EOF counts as a failure
 		b.err = err
 	}
@@ -49,6 +51,6 @@ func (b *BorrowedReader) Release() error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.in = nil
+	b.source = nil
 	return b.err
 }

@@ -15,10 +15,10 @@ const (
 // hint suggests a fix if the unexpected token at offset i looks like a common mistake. Otherwise it
 // returns "". The bytes 0xFE and 0xFF never occur in UTF-8, and form the byte order mark of UTF-16.
 func (p *Parser) hint(i int, want expectation) string {
-	if i >= p.n {
+	if i >= p.inputBytes {
 		return hintTruncated
 	}
-	switch c := p.text[i]; c {
+	switch c := p.input[i]; c {
 	case '/', '#':
 		return hintComment
 	case 0xFE, 0xFF:
@@ -41,7 +41,7 @@ func (p *Parser) hint(i int, want expectation) string {
 
 // valueHint returns the hint for a token where a value was expected.
 func (p *Parser) valueHint(i int) string {
-	switch c := p.text[i]; c {
+	switch c := p.input[i]; c {
 	case '\'', '`':
 		return hintQuotes
 	case ']', '}':
@@ -71,7 +71,7 @@ func (p *Parser) valueHint(i int) string {
 
 // nameHint returns the hint for a token where a property name was expected.
 func (p *Parser) nameHint(i int) string {
-	switch c := p.text[i]; {
+	switch c := p.input[i]; {
 	case c == '\'' || c == '`' || c == '_' || c == '$' || c == '-' || isDigit(c) || isLetter(c) || c >= 0x80:
 		return hintNames
 	case c == '}' && p.previousNonSpace(i) == ',':
@@ -84,7 +84,7 @@ func (p *Parser) nameHint(i int) string {
 
 // colonHint returns the hint for a token where a colon was expected.
 func (p *Parser) colonHint(i int) string {
-	switch p.text[i] {
+	switch p.input[i] {
 	case '=':
 		return "write a colon instead"
 	case ',', '}':
@@ -95,8 +95,8 @@ func (p *Parser) colonHint(i int) string {
 
 // commaHint returns the hint for an unexpected token after a value in an array or object.
 func (p *Parser) commaHint(i int, want expectation) string {
-	c := p.text[i]
-	if i > 0 && isDigit(p.text[i-1]) && (c == 'x' || c == 'X' || c == '_') {
+	c := p.input[i]
+	if i > 0 && isDigit(p.input[i-1]) && (c == 'x' || c == 'X' || c == '_') {
 		return "numbers are written in decimal digits only"
 	}
 	switch {
@@ -118,7 +118,7 @@ func (p *Parser) commaHint(i int, want expectation) string {
 
 // endHint returns the hint for a token after the end of the document.
 func (p *Parser) endHint(i int) string {
-	switch p.text[i] {
+	switch p.input[i] {
 	case ']', '}':
 		return "there is a closing bracket too many"
 	case '{', '[', ',':
@@ -140,8 +140,8 @@ func (p *Parser) numberHint(i int) string {
 // none.
 func (p *Parser) previousNonSpace(i int) byte {
 	for i--; i >= 0; i-- {
-		if !isSpace(p.text[i]) {
-			return p.text[i]
+		if !isSpace(p.input[i]) {
+			return p.input[i]
 		}
 	}
 	return 0

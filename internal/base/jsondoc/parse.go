@@ -13,9 +13,9 @@ const padBytes = 8
 // memory, so after warming up it does not allocate. A Parser must not be used by more than one
 // goroutine at a time.
 type Parser struct {
-	text []byte // the JSON as the caller passed it; never modified
-	buf  []byte // copy of input, followed by padBytes zero bytes; made canonical in place
-	n    int    // len(input)
+	input      []byte // the JSON as the caller passed it; never modified
+	buf        []byte // copy of input, followed by padBytes zero bytes; made canonical in place
+	inputBytes int    // len(input)
 
 	// Making the text canonical removes white space and shortens escapes, so the bytes after them
 	// have to move toward the start of buf. They are moved lazily, by compactTo.
@@ -133,14 +133,14 @@ func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err
 	if len(p.index) > IndexBytesMax {
 		return dst, false, p.indexTooLarge()
 	}
-	textBytes := p.n - p.gap
+	textBytes := p.inputBytes - p.gap
 	out[header], out[header+1] = formatMagic, byte(width-widthMin)
 	appendUint(out[:header+headerFixedBytes], uint32(textBytes), width)
 	return append(out[:start+textBytes], p.index...), true, nil
 }
 
 func (p *Parser) reset(text, buf []byte, width int) {
-	p.text, p.buf, p.n = text, buf, len(text)
+	p.input, p.buf, p.inputBytes = text, buf, len(text)
 	p.gap, p.compacted = 0, 0
 	p.width = width
 	p.index = p.index[:0]
@@ -165,7 +165,7 @@ func (p *Parser) growSlots() {
 // scratchBytesMax. To compute their sizes, it counts 5 bytes for a slot with its fingerprint, and
 // 16 bytes, an upper bound, for a nameRef.
 func (p *Parser) release() {
-	p.text, p.buf = nil, nil
+	p.input, p.buf = nil, nil
 	if cap(p.index) > scratchBytesMax {
 		p.index = nil
 	}
@@ -178,7 +178,7 @@ func (p *Parser) release() {
 }
 
 func (p *Parser) indexTooLarge() error {
-	err := newSyntaxError(p.text, p.n, "document has too many values for its size: its index would be larger than 192 MiB", "")
+	err := newSyntaxError(p.input, p.inputBytes, "document has too many values for its size: its index would be larger than 192 MiB", "")
 	err.tooLarge = true
 	return err
 }

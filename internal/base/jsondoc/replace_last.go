@@ -33,13 +33,13 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	//
 	// The result is assembled in the order of format.go: the header, the text, the kept tables, the
 	// new value's table with its slots converted to offsets in the new text, and the root's table.
-	flag, rootSlots, keptTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
+	flag, rootSlotsOff, keptTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range rootFieldCount - 1 {
-		if slot := getUint(d, rootSlots+i*w, w); slot&flag != 0 {
+		if slot := getUint(d, rootSlotsOff+i*w, w); slot&flag != 0 {
 			keptTablesEnd = len(d) - slot&^flag
 		}
 	}
-	indexGrowth := len(newTable) - (rootSlots - keptTablesEnd)
+	indexGrowth := len(newTable) - (rootSlotsOff - keptTablesEnd)
 	if len(d)-int(root.end)+indexGrowth >= flag { // a table distance might not fit in a slot
 		return nil, false
 	}
@@ -53,13 +53,13 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	out = append(out, newTable[newFieldCount*w:newFieldCount*(w+1)]...)
 	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(newFieldCount))
 	for i := range rootFieldCount - 1 {
-		slot := getUint(d, rootSlots+i*w, w)
+		slot := getUint(d, rootSlotsOff+i*w, w)
 		if slot&flag != 0 {
 			slot += indexGrowth
 		}
 		out = appendUint(out, uint32(slot), w)
 	}
-	return append(out, d[rootSlots+(rootFieldCount-1)*w:]...), true
+	return append(out, d[rootSlotsOff+(rootFieldCount-1)*w:]...), true
 }
 
 // entryOffset returns the text offset of the entry that contains v. v must have a table, and d must

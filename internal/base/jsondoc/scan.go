@@ -70,7 +70,7 @@ value:
 
 afterValue:
 	if p.depth == 0 {
-		if i = p.skipSpace(i); i < p.n {
+		if i = p.skipSpace(i); i < p.inputBytes {
 			return p.unexpected(i, expectEnd)
 		}
 		p.compactTo(i)

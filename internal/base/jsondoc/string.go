@@ -38,7 +38,7 @@ func (p *Parser) scanString(i int) (int, error) {
 		case c == '"':
 			return i + 1, nil
 		case c >= utf8.RuneSelf:
-			_, size := utf8.DecodeRune(p.buf[i:p.n])
+			_, size := utf8.DecodeRune(p.buf[i:p.inputBytes])
 			if size <= 1 {
 				return 0, p.utf8Error(i)
 			}

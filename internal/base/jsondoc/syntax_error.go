@@ -30,15 +30,15 @@ var expectations = [...]string{
 }
 
 func (p *Parser) syntaxError(off int, msg, hint string) error {
-	return newSyntaxError(p.text, off, msg, hint)
+	return newSyntaxError(p.input, off, msg, hint)
 }
 
 // unexpected returns the error for an unexpected token at offset i.
 func (p *Parser) unexpected(i int, want expectation) error {
-	if want == expectValue && i == p.n && p.depth == 0 {
+	if want == expectValue && i == p.inputBytes && p.depth == 0 {
 		return p.syntaxError(i, "the text is empty", "")
 	}
-	if i == 0 && p.n >= 3 && string(p.text[:3]) == "\uFEFF" {
+	if i == 0 && p.inputBytes >= 3 && string(p.input[:3]) == "\uFEFF" {
 		return p.syntaxError(0, "the text begins with a byte order mark", "save it as UTF-8 without one")
 	}
 	msg := expectations[want] + ", found " + p.describeToken(i)
@@ -48,15 +48,15 @@ func (p *Parser) unexpected(i int, want expectation) error {
 // describeToken describes the input at offset i: a word, a character, an invalid byte, or the end
 // of the text.
 func (p *Parser) describeToken(i int) string {
-	if i >= p.n {
+	if i >= p.inputBytes {
 		return "the end of the text"
 	}
 	if word := p.word(i); word != "" {
 		return fmt.Sprintf("%q", word)
 	}
-	r, size := utf8.DecodeRune(p.text[i:])
+	r, size := utf8.DecodeRune(p.input[i:])
 	if size == 1 && r == utf8.RuneError {
-		return fmt.Sprintf("the byte 0x%02x", p.text[i])
+		return fmt.Sprintf("the byte 0x%02x", p.input[i])
 	}
 	return fmt.Sprintf("%q", string(r))
 }
@@ -64,10 +64,10 @@ func (p *Parser) describeToken(i int) string {
 // word returns the run of ASCII letters at offset i, truncated to excerptBytesMax.
 func (p *Parser) word(i int) string {
 	k := i
-	for k < p.n && k < i+excerptBytesMax && isLetter(p.text[k]) {
+	for k < p.inputBytes && k < i+excerptBytesMax && isLetter(p.input[k]) {
 		k++
 	}
-	return string(p.text[i:k])
+	return string(p.input[i:k])
 }
 
 // isLetter reports whether c is an ASCII letter. Setting the bit 0x20 converts a letter to lower
@@ -79,17 +79,17 @@ func (p *Parser) depthError(i int) error {
 }
 
 func (p *Parser) utf8Error(i int) error {
-	msg := fmt.Sprintf("the byte 0x%02x is not UTF-8 here", p.text[i])
+	msg := fmt.Sprintf("the byte 0x%02x is not UTF-8 here", p.input[i])
 	return p.syntaxError(i, msg, "send the text in UTF-8")
 }
 
 // controlCharError returns the error for the byte below 0x20 at offset i, in the string that begins
 // at start. The byte is either a control character or the padding after the end of the text.
 func (p *Parser) controlCharError(i, start int) error {
-	if i >= p.n {
+	if i >= p.inputBytes {
 		return p.unclosedStringError(start)
 	}
-	switch c := p.text[i]; c {
+	switch c := p.input[i]; c {
 	case '\n', '\r':
 		return p.syntaxError(i, "a line break stands in a string", `write it as \n, or close the string before it`)
 	case '\t':
@@ -107,10 +107,10 @@ func (p *Parser) unclosedStringError(start int) error {
 // escapeError returns the error for the invalid escape at offset i, in the string that begins at
 // start.
 func (p *Parser) escapeError(i, start int) error {
-	if i+1 >= p.n {
+	if i+1 >= p.inputBytes {
 		return p.unclosedStringError(start)
 	}
-	r, _ := utf8.DecodeRune(p.text[i+1:])
+	r, _ := utf8.DecodeRune(p.input[i+1:])
 	switch r {
 	case 'u':
 		return p.syntaxError(i, `\u is not followed by four hexadecimal digits`, "")
@@ -124,15 +124,15 @@ func (p *Parser) escapeError(i, start int) error {
 
 // numberError returns the error for the number at start, whose scan failed at offset i.
 func (p *Parser) numberError(start, i int) error {
-	number := p.shorten(p.text[start:i])
+	number := p.shorten(p.input[start:i])
 	digitsStart := start
-	if p.text[digitsStart] == '-' {
+	if p.input[digitsStart] == '-' {
 		digitsStart++
 	}
 	if i == digitsStart {
 		return p.syntaxError(start, "a minus sign without digits", p.numberHint(i))
 	}
-	if p.text[digitsStart] == '0' && i > digitsStart+1 && isDigit(p.text[digitsStart+1]) {
+	if p.input[digitsStart] == '0' && i > digitsStart+1 && isDigit(p.input[digitsStart+1]) {
 		return p.syntaxError(start, "number "+number+" has a leading zero", "leave it out, or make the number a string")
 	}
 	return p.syntaxError(start, "number "+number+" ends without digits", "")
@@ -140,7 +140,7 @@ func (p *Parser) numberError(start, i int) error {
 
 // numberRangeError returns the error for the number from start to end, which overflows a float64.
 func (p *Parser) numberRangeError(start, end int) error {
-	number := p.shorten(p.text[start:end])
+	number := p.shorten(p.input[start:end])
 	return p.syntaxError(start, "number "+number+" is too large for a float64", "make it a string")
 }
 
@@ -155,7 +155,7 @@ func (p *Parser) duplicateNameError(i, start, n int) error {
 func (p *Parser) duplicateSlotError(slot int) error {
 	start := p.entryStart(p.slots[slot])
 	n := stringEnd(p.buf, start) - start - 2
-	return p.duplicateNameError(inputOffset(p.text, start), start, n)
+	return p.duplicateNameError(inputOffset(p.input, start), start, n)
 }
 
 // inputOffset converts an offset in the canonical form of text to an offset in text. The text must

@@ -118,10 +118,10 @@ const (
 	// has applied are committed
 	ForgetCommit Fault = "forget-commit"
 	// a ReadIndex request reuses the ID of an earlier request, whose response may be outdated
-	ReuseContext  Fault = "reuse-context"
-	ReadUnapplied Fault = "read-unapplied" // a read does not wait until committed entries are applied
-	ReuseID       Fault = "reuse-id"       // a node that rejoins reuses its old Raft ID
-	ForgetMembers Fault = "forget-members" // a snapshot has the membership of the previous snapshot
+	ReuseReadIndexID Fault = "reuse-context"
+	ReadUnapplied    Fault = "read-unapplied" // a read does not wait until committed entries are applied
+	ReuseID          Fault = "reuse-id"       // a node that rejoins reuses its old Raft ID
+	ForgetMembers    Fault = "forget-members" // a snapshot has the membership of the previous snapshot
 	// commands on compare-exchange values and identities are applied again after a restart
 	ApplyTwice              Fault = "apply-twice"
 	ApplyRejectedConfChange Fault = "trust-change"     // a rejected membership change takes effect
@@ -145,7 +145,7 @@ const (
 	// the position covers everything that the replica has, including what the task has not read
 	ClaimUnread Fault = "claim-known"
 	// two cuts are merged, and the result covers a resolved conflict that no owner has seen
-	MergePositions Fault = "merge-cuts"
+	MergeCuts Fault = "merge-cuts"
 	// a version is skipped in favor of a newer one that no other replica has
 	SkipForUnreplicated Fault = "claim-uncopied"
 	OmitOutOfOrder      Fault = "forget-beyond" // the position omits versions that were handled out of order
@@ -183,8 +183,8 @@ const (
 const (
 	ManifestEarly Fault = "manifest-early" // a manifest is stored before its last file is safely stored
 	// a file of journal records counts as stored in the target although its upload failed
-	ShipUnconfirmed Fault = "ship-unconfirmed"
-	RetainUnproven  Fault = "retain-unproven" // old backups are removed after a failed restore drill
+	ShipUnconfirmed        Fault = "ship-unconfirmed"
+	RemoveAfterFailedDrill Fault = "retain-unproven" // old backups are removed after a failed restore drill
 	// a resumed snapshot backup does not recopy the pages that changed after it was interrupted
 	ResumeWithoutRecopy Fault = "resume-blind"
 	// a database that was reverted to an earlier state continues its timeline

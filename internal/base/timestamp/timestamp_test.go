@@ -12,7 +12,7 @@ import (
 
 const layout = "2006-01-02T15:04:05.0000000Z"
 
-func TestAppend_AgreesWithFormat(t *testing.T) {
+func TestAppend_MatchesTimeFormat(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const year1, year9999 = -62135596800, 253402300799
 		at := time.Unix(rapid.Int64Range(year1, year9999).Draw(t, "seconds"), rapid.Int64Range(0, 999999999).Draw(t, "ns"))

@@ -118,8 +118,8 @@ func (f *osFile) Truncate(size int64) error {
 // Allocate calls the platform's reserve, which reports whether it has also given the file its new
 // length. If it has not, Allocate extends the file itself.
 func (f *osFile) Allocate(off, length int64) error {
-	reserved, err := reserve(f.file, off, length)
-	if err != nil || reserved {
+	hasNewLength, err := reserve(f.file, off, length)
+	if err != nil || hasNewLength {
 		return osError(err)
 	}
 	return f.extend(off + length)

@@ -157,11 +157,11 @@ const streamBytesMax = 1 << 20
 
 // stream is one direction of a connection.
 type stream struct {
-	mu      sync.Mutex // guards the fields below
-	changed *sync.Cond
-	packets []packet
-	bytes   int
-	endErr  error // the error that readers get; see end
+	mu          sync.Mutex // guards the fields below
+	changed     *sync.Cond
+	packets     []packet
+	unreadBytes int
+	endErr      error // the error that readers get; see end
 	// deadlines of the reader (0) and the writer (1)
 	deadlines [2]time.Time
 	timers    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
@@ -184,9 +184,9 @@ func directionIndex(forReader bool) int {
 
 // wait blocks until the stream changes, or until the time wakeAt. A zero wakeAt means no timeout.
 // s.mu must be held.
-func (s *stream) wait(forReader bool, until time.Time) {
-	if i := directionIndex(forReader); !until.IsZero() {
-		remaining := time.Until(until)
+func (s *stream) wait(forReader bool, wakeAt time.Time) {
+	if i := directionIndex(forReader); !wakeAt.IsZero() {
+		remaining := time.Until(wakeAt)
 		if s.timers[i] == nil {
 			s.timers[i] = time.AfterFunc(remaining, s.changed.Broadcast)
 		} else {
@@ -216,7 +216,7 @@ func (s *stream) setDeadline(forReader bool, t time.Time) error {
 func (s *stream) put(p packet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.bytes > streamBytesMax && s.endErr == nil {
+	for s.unreadBytes > streamBytesMax && s.endErr == nil {
 		if s.deadlineExceeded(false) {
 			return os.ErrDeadlineExceeded
 		}
@@ -225,7 +225,7 @@ func (s *stream) put(p packet) error {
 	if s.endErr != nil {
 		return errReset
 	}
-	s.packets, s.bytes = append(s.packets, p), s.bytes+len(p.bytes)
+	s.packets, s.unreadBytes = append(s.packets, p), s.unreadBytes+len(p.bytes)
 	s.changed.Broadcast()
 	return nil
 }
@@ -235,7 +235,7 @@ func (s *stream) read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for {
-		until := s.deadlines[0]
+		wakeAt := s.deadlines[0]
 		switch {
 		case s.endErr != nil && (s.endErr != io.EOF || len(s.packets) == 0): //nolint:errorlint // this function sets the error, unwrapped
 			return 0, s.endErr
@@ -245,18 +245,18 @@ func (s *stream) read(b []byte) (int, error) {
 			p := &s.packets[0]
 			if !time.Now().Before(p.at) {
 				n := copy(b, p.bytes)
-				s.bytes -= n
+				s.unreadBytes -= n
 				if p.bytes = p.bytes[n:]; len(p.bytes) == 0 {
 					s.packets = s.packets[1:]
 				}
 				s.changed.Broadcast()
 				return n, nil
 			}
-			if until.IsZero() || p.at.Before(until) {
-				until = p.at
+			if wakeAt.IsZero() || p.at.Before(wakeAt) {
+				wakeAt = p.at
 			}
 		}
-		s.wait(true, until)
+		s.wait(true, wakeAt)
 	}
 }
 

@@ -28,17 +28,17 @@ type sim struct {
 // node is a simulated node. The payload that it publishes consists of its label, which tests change
 // in order to watch it spread, paddingBytes zero bytes, and an 8-byte sequence number.
 type node struct {
-	id           uint64
-	table        *gossip.Table // nil while the node is down
-	clockOffset  time.Duration
-	label        string
-	paddingBytes int
-	partition    int       // nodes in different partitions cannot reach each other
-	members      []uint64  // the members as this node knows them
-	lastRound    time.Time // when it last started a round
-	sentBytes    int
-	starts       int
-	published    uint64 // number of payloads published
+	id             uint64
+	table          *gossip.Table // nil while the node is down
+	clockOffset    time.Duration
+	label          string
+	paddingBytes   int
+	partition      int       // nodes in different partitions cannot reach each other
+	members        []uint64  // the members as this node knows them
+	lastRound      time.Time // when it last started a round
+	roundSentBytes int
+	starts         int
+	published      uint64 // number of payloads published
 	// latestSeen holds the highest sequence number seen from each node, for checkOrder. It is nil,
 	// which turns that check off, unless a test sets it.
 	latestSeen map[uint64]uint64
@@ -102,7 +102,7 @@ func (s *sim) runRound(n *node, incarnation int) {
 	if n.table == nil || n.starts != incarnation {
 		return
 	}
-	n.sentBytes, n.lastRound = 0, s.now
+	n.roundSentBytes, n.lastRound = 0, s.now
 	n.published++
 	payload := binary.BigEndian.AppendUint64(append([]byte(n.label), make([]byte, n.paddingBytes)...), n.published)
 	for _, m := range n.table.Round(s.now.Add(n.clockOffset), payload, n.members) {
@@ -114,8 +114,8 @@ func (s *sim) runRound(n *node, incarnation int) {
 // post delivers data after a random delay, unless it is lost, and posts the response in the same
 // way.
 func (s *sim) post(from *node, to uint64, data []byte) {
-	from.sentBytes += len(data)
-	s.sentBytesMax = max(s.sentBytesMax, from.sentBytes)
+	from.roundSentBytes += len(data)
+	s.sentBytesMax = max(s.sentBytesMax, from.roundSentBytes)
 	for _, n := range s.nodes {
 		if n.id != to || s.rand.Float64() < s.lossRate {
 			continue
@@ -314,7 +314,7 @@ func (s *sim) checkAges() {
 // If the statuses are too large to be sent within one round's budget, all of them still spread,
 // only more slowly, and no node exceeds the budget. Each payload has almost the maximum size; 20
 // bytes are left for its label and sequence number.
-func TestTable_SpreadsPayloadsBeyondBudget(t *testing.T) {
+func TestTable_SpreadsLargePayloadsWithinBudget(t *testing.T) {
 	t.Parallel()
 	runWithSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()

@@ -116,16 +116,16 @@ func (t *Table) chargeBudget(data []byte) []byte {
 // listing their outdated local versions. The third message carries the requested statuses. Only a
 // full digest leads to requests, so the exchange always ends.
 func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error) {
-	request, err := decodeMessage(data)
+	received, err := decodeMessage(data)
 	if err != nil {
 		return nil, err
 	}
-	for _, u := range request.updates {
+	for _, u := range received.updates {
 		t.merge(now, u)
 	}
 	var reply message
 	var newerHere []missingStatus
-	for _, remote := range request.versions {
+	for _, remote := range received.versions {
 		local := t.statuses[remote.id]
 		if remote.id == t.self {
 			t.advanceGeneration(remote.version)
@@ -135,15 +135,15 @@ func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error)
 			local = &entry{}
 			fallthrough
 		case remote.isNewerThan(local.version):
-			if request.fullDigest && remote.id != t.self && slices.Contains(t.members, remote.id) {
+			if received.fullDigest && remote.id != t.self && slices.Contains(t.members, remote.id) {
 				reply.versions = append(reply.versions, digestEntry{remote.id, local.version})
 			}
 		case local.isNewerThan(remote.version):
 			newerHere = append(newerHere, missingStatus{remote.id, local, versionGap(local.version, remote.version)})
 		}
 	}
-	if request.fullDigest {
-		newerHere = append(newerHere, t.missingFromDigest(request.versions)...)
+	if received.fullDigest {
+		newerHere = append(newerHere, t.missingFromDigest(received.versions)...)
 	}
 	reply.updates = t.selectUpdates(now, newerHere)
 	if len(reply.versions)+len(reply.updates) == 0 {

@@ -86,9 +86,9 @@ func (c *testCluster) group() *state.Topology {
 // it evaluates the group only in every 16th tick, and in each of the last 16.
 func (c *testCluster) advance(d time.Duration) {
 	c.t.Helper()
-	const step = 250 * time.Millisecond
-	for i := int(d/step) - 1; i >= 0; i-- {
-		c.now = c.now.Add(step)
+	const tick = 250 * time.Millisecond
+	for i := int(d/tick) - 1; i >= 0; i-- {
+		c.now = c.now.Add(tick)
 		for j := range c.state.Nodes {
 			if n := &c.state.Nodes[j]; !c.nodes[n.Tag].down {
 				c.lastContact[n.ID()] = c.now

@@ -137,13 +137,13 @@ func (l *Log) receiveForwarded(message []byte) error {
 // leader can take proposals now. Otherwise it drops the proposal, which its sender resends unless
 // it was a duplicate. It returns the number that is expected now.
 func (l *Log) acceptForwarded(msg forwardMessage) uint64 {
-	accepted := &l.forwardReceiver
-	if accepted.term != msg.term {
-		*accepted = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
+	receiver := &l.forwardReceiver
+	if receiver.term != msg.term {
+		*receiver = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
 	}
 	key := proposer{msg.from, msg.session}
-	if msg.seq == accepted.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
-		accepted.next[key]++
+	if msg.seq == receiver.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
+		receiver.next[key]++
 	}
-	return accepted.next[key]
+	return receiver.next[key]
 }

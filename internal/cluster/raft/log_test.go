@@ -105,7 +105,7 @@ func TestLog_LimitsInflightBytes(t *testing.T) {
 
 // A leader without a majority does not accumulate entries without limit. A proposal beyond the
 // limit waits, and is committed later.
-func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
+func TestLog_BlocksProposalBeyondUncommittedLimit(t *testing.T) {
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.UncommittedBytesMax = 1000 })
 	s.runWithoutFaults(60)
 	leader, others := s.leader()

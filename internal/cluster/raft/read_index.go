@@ -46,7 +46,7 @@ func (l *Log) startRead() {
 // earlier request may predate the reads that are waiting now.
 func (l *Log) sendReadIndex() {
 	r := &l.reads
-	if !mutation.Is(mutation.ReuseContext) {
+	if !mutation.Is(mutation.ReuseReadIndexID) {
 		r.attempts++
 	}
 	r.ageTicks = 0

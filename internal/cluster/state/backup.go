@@ -93,22 +93,22 @@ func (s *State) assignBackupHomes() {
 		return
 	}
 	taskCounts := map[string]int{}
-	var unassigned []string
+	var databasesToUpdate []string
 	for key, d := range s.databases {
 		for _, b := range d.Backups {
 			if t := d.Task(b.Task()); !s.hasValidHome(d, t) {
-				unassigned = append(unassigned, key)
+				databasesToUpdate = append(databasesToUpdate, key)
 			} else if !t.Paused {
 				taskCounts[t.Home]++
 			}
 		}
 	}
-	if len(unassigned) == 0 {
+	if len(databasesToUpdate) == 0 {
 		return
 	}
-	slices.Sort(unassigned)
+	slices.Sort(databasesToUpdate)
 	s.databases = maps.Clone(s.databases)
-	for _, key := range slices.Compact(unassigned) {
+	for _, key := range slices.Compact(databasesToUpdate) {
 		d := s.databases[key].withClonedTasks()
 		for i, t := range d.Tasks {
 			if t.Kind != BackupKind || s.hasValidHome(d, *t) {

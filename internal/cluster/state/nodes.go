@@ -153,7 +153,7 @@ func (s *State) countVotersExcept(tag string) (n int) {
 }
 
 // VoterCount returns the number of voters, which are the nodes with the role Member.
-func (s *State) Voters() int { return s.countVotersExcept("") }
+func (s *State) VoterCount() int { return s.countVotersExcept("") }
 
 func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	i, ok := s.findNode(cmd.Tag)

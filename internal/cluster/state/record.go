@@ -175,7 +175,7 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 // property that they expect, followed by the unknown properties that were put. If indexesJSON is
 // not nil, it is written in place of the stored index definitions, as the value of the property
 // Indexes.
-func (d *Database) AppendRecord(dst, indexes []byte) []byte {
+func (d *Database) AppendRecord(dst, indexesJSON []byte) []byte {
 	dst = appendProperty(append(dst, '{'), property{"DatabaseName", quoteJSON(d.Name)})
 	dst = append(append(dst, `,"Etag":`...), strconv.FormatUint(d.Etag, 10)...)
 	dst = append(append(dst, `,"Disabled":`...), strconv.FormatBool(d.Disabled)...)
@@ -190,20 +190,20 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 	} else {
 		dst = append(dst, null...)
 	}
-	return append(d.appendOpaque(dst, indexes), '}')
+	return append(d.appendOpaque(dst, indexesJSON), '}')
 }
 
 // appendOpaque appends the opaque properties of the record, each preceded by a comma: first all of
 // opaqueDefaults, with the stored values where there are any, and then the remaining stored
 // properties. AppendRecord describes indexesJSON.
-func (d *Database) appendOpaque(dst, indexes []byte) []byte {
+func (d *Database) appendOpaque(dst, indexesJSON []byte) []byte {
 	// The restore properties come last, so they override opaque properties with the same name.
 	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreProperties())
 	for _, p := range stored {
 		valuesByName[p.name] = p.value
 	}
-	if indexes != nil {
-		valuesByName["Indexes"] = indexes
+	if indexesJSON != nil {
+		valuesByName["Indexes"] = indexesJSON
 	}
 	for _, p := range opaqueDefaults {
 		if value, ok := valuesByName[p.name]; ok {

@@ -18,8 +18,8 @@ const epochEntries = 1 << 32
 // in change vectors, in ETL destinations (as a Task.Term), in backups and in clients, and all of
 // these rely on indexes never being reused. So the log skips at least 2^31 entries, to the start of
 // an epoch.
-func IndexAfterRecovery(last uint64) uint64 {
-	return EpochStart(last+epochEntries/2) + epochEntries
+func IndexAfterRecovery(lastIndex uint64) uint64 {
+	return EpochStart(lastIndex+epochEntries/2) + epochEntries
 }
 
 // EpochStart returns the first index of the index epoch that contains index (see epochEntries).

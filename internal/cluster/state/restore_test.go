@@ -23,7 +23,7 @@ func newRestoreFixture(t *testing.T) fixture {
 // A restore stays in progress after a client puts a record that calls the database "Normal", and
 // after a FinishRestore with another database's ID or with more replicas than there are nodes.
 // AbandonRestore deletes the database, although its lock mode prevents deletes.
-func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
+func TestRestore_StaysInProgressUntilValidFinishOrAbandon(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
 	wantRejected[*state.RestoringError](t, fx.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
@@ -46,7 +46,7 @@ func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
 }
 
-func TestRestore_SoftDeleteOfPartialRestoreBecomesHard(t *testing.T) {
+func TestRestore_SoftDeleteOfUnfinishedRestoreBecomesHard(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.DeleteDatabases{Names: []string{"db"}})
 	for d := range fx.state.AllDatabases() {

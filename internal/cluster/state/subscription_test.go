@@ -124,9 +124,9 @@ func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 // first subscription takes the name that the second one, two entries from the start, would get.
 func TestSubscription_GeneratesUnusedName(t *testing.T) {
 	fx := newSubscriptionFixture(t)
-	next := fmt.Sprint(fx.state.Index + 2)
-	fx.mustApply(createSubscriptionCmd(next, ""))
-	if got := fx.mustApply(createSubscriptionCmd("", "")).Outcomes[0].Name; got != next+"-2" {
+	takenName := fmt.Sprint(fx.state.Index + 2)
+	fx.mustApply(createSubscriptionCmd(takenName, ""))
+	if got := fx.mustApply(createSubscriptionCmd("", "")).Outcomes[0].Name; got != takenName+"-2" {
 		t.Errorf("generated name = %q, want the ID followed by -2", got)
 	}
 }
@@ -179,15 +179,15 @@ func TestState_OnlyProgressSince(t *testing.T) {
 	fx.mustApply(createSubscriptionCmd("a", ""))
 	_, task := fx.subscription("a")
 	fx.tryClaim(task)
-	claimed := fx.state.Index
+	claimIndex := fx.state.Index
 	_, task = fx.subscription("a")
 	fx.trySave(task, "1")
 	fx.trySave(task, "2")
-	if !fx.state.OnlyProgressSince(claimed) || fx.state.OnlyProgressSince(claimed-1) || fx.state.WithIndex(fx.state.Index+1).OnlyProgressSince(claimed) {
+	if !fx.state.OnlyProgressSince(claimIndex) || fx.state.OnlyProgressSince(claimIndex-1) || fx.state.WithIndex(fx.state.Index+1).OnlyProgressSince(claimIndex) {
 		t.Error("want OnlyProgressSince to be true across two saves, and false across the claim and after WithIndex")
 	}
 	fx.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})
-	if fx.state.OnlyProgressSince(claimed) {
+	if fx.state.OnlyProgressSince(claimIndex) {
 		t.Error("OnlyProgressSince = true after a save that released the task, want false")
 	}
 }

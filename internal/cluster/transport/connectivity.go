@@ -16,10 +16,10 @@ type Refusal struct {
 }
 
 // Refusals returns the recent refusals whose Number is greater than afterNumber, oldest first.
-func (e *Endpoint) Refusals(after uint64) []Refusal {
-	list, lost := e.refusals.Since(after, refusalsMax, nil)
+func (e *Endpoint) Refusals(afterNumber uint64) []Refusal {
+	list, lost := e.refusals.Since(afterNumber, refusalsMax, nil)
 	for i := range list {
-		list[i].Number = after + lost + uint64(i) + 1
+		list[i].Number = afterNumber + lost + uint64(i) + 1
 	}
 	return list
 }

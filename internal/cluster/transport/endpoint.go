@@ -520,9 +520,9 @@ func (e *Endpoint) sendHandshake(
 // compareClocks logs a warning if the peer's clock differs enough to make expiration and
 // last-write-wins conflict resolution behave unexpectedly. It compares the peer's time with the
 // middle of the round trip that began at sentAt, and tolerates the length of that round trip.
-func (e *Endpoint) compareClocks(resp handshakeResponse, sent time.Time) {
-	received := e.options.Now()
-	if skew := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); skew.Abs() > clockDifferenceMax+received.Sub(sent) {
+func (e *Endpoint) compareClocks(resp handshakeResponse, sentAt time.Time) {
+	receivedAt := e.options.Now()
+	if skew := resp.Now.Sub(sentAt.Add(receivedAt.Sub(sentAt) / 2)); skew.Abs() > clockDifferenceMax+receivedAt.Sub(sentAt) {
 		e.options.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server",
 			"node", resp.From.Tag, "ahead", skew.Round(time.Millisecond).String())
 	}

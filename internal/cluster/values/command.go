@@ -110,8 +110,8 @@ func (c SeedIdentity) database() string          { return c.Name }
 // NewPutCompareExchange returns a command that stores object, and metadata unless that is empty.
 // The expiration time comes from the metadata's @expires. The error is a
 // *state.InvalidCommandError.
-func NewPutCompareExchange(name, key string, index uint64, object, metadata json.RawMessage) (PutCompareExchange, error) {
-	cmd := PutCompareExchange{Name: name, Key: key, Index: index}
+func NewPutCompareExchange(databaseName, key string, index uint64, object, metadata json.RawMessage) (PutCompareExchange, error) {
+	cmd := PutCompareExchange{Name: databaseName, Key: key, Index: index}
 	value := append([]byte(`{"Object":`), object...)
 	if len(metadata) > 0 {
 		var m struct {

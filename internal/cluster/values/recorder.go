@@ -127,23 +127,23 @@ func (r *Recorder) add(c Change) {
 // Changes returns the changes that r has recorded and that the view's snapshot contains, oldest
 // first. The list has every change of the database whose log index is greater than completeAfter
 // and at most View.Index. The caller must not modify the changes.
-func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
+func (v *View) Changes(r *Recorder) (completeAfter uint64, changes []Change, err error) {
 	index, err := v.Index()
 	if err != nil || r.databaseID != v.databaseID {
 		return index, nil, err
 	}
 	r.mu.Lock()
-	after, changes = min(r.completeAfter, index), slices.Clone(r.changes)
+	completeAfter, changes = min(r.completeAfter, index), slices.Clone(r.changes)
 	r.mu.Unlock()
 	changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Index > index })
 	if v.sealer == nil {
-		return after, changes, nil
+		return completeAfter, changes, nil
 	}
 	s, err := v.sealer()
 	for i := 0; err == nil && i < len(changes); i++ {
 		err = changes[i].open(s)
 	}
-	return after, changes, err
+	return completeAfter, changes, err
 }
 
 // open replaces the sealed parts of c with decrypted copies.

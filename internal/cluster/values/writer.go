@@ -299,8 +299,8 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 // putExchange stores c.Value and c.Expires under spelledKey, which is the compare-exchange key in
 // its original upper and lower case. index is the log index of the change. putExchange ignores the
 // other fields of c. If exists is true, old is the value that is being replaced.
-func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
-	key, ticks := valueKey(w.databaseID, name), expiryTicks(c.Expires)
+func (w *Writer) putExchange(spelledKey string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
+	key, ticks := valueKey(w.databaseID, spelledKey), expiryTicks(c.Expires)
 	if err := w.prepareExchangeChange(key, old); err != nil {
 		return err
 	}
@@ -314,10 +314,10 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 			return err
 		}
 	}
-	value := CompareExchange{Key: name, Index: index, Value: c.Value, Expires: c.Expires}
+	value := CompareExchange{Key: spelledKey, Index: index, Value: c.Value, Expires: c.Expires}
 	w.change.Values = append(w.change.Values, value)
 	return w.exchange.Put(w.tx, [][]byte{
-		exchangeKeyField: key, exchangeNameField: []byte(name), exchangeIndexField: encodeNumber(index),
+		exchangeKeyField: key, exchangeNameField: []byte(spelledKey), exchangeIndexField: encodeNumber(index),
 		exchangeExpiresField: encodeNumber(ticks), exchangeValueField: c.Value,
 	})
 }

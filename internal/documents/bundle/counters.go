@@ -140,7 +140,7 @@ func (s *Store) CountersSince(tx storage.Tx, after int64) iter.Seq2[counter.Chan
 
 // CounterGroups returns the number of counter groups, which are the rows that hold counters. A
 // document with few counters has one group.
-func (s *Store) CounterGroups(tx storage.Tx) int64 { return s.counters.Groups(tx) }
+func (s *Store) CounterGroups(tx storage.Tx) int64 { return s.counters.GroupCount(tx) }
 
 // counterNames returns the names of a document's counters as a JSON array, or nil if it has none.
 func (s *Store) counterNames(tx storage.Tx, key []byte) (list []byte, err error) {

@@ -37,7 +37,7 @@ func (c *Change) Span() (from, to timeseries.Instant, err error) {
 
 // CountersInChange yields all counters in the counter group that c holds, including deleted and
 // unchanged ones. The sequence ends at the first error.
-func (s *Store) ChangedCounters(c *Change) iter.Seq2[counter.Counter, error] {
+func (s *Store) CountersInChange(c *Change) iter.Seq2[counter.Counter, error] {
 	return s.counters.CountersInRow(&c.Row)
 }
 

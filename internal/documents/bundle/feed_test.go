@@ -27,10 +27,10 @@ type feedReader struct {
 	env   *storage.Env
 	store *bundle.Store
 	// the last etag of the simulated replica B, from which addConflict pretends to receive versions
-	incoming  int
-	position  int64                 // the etag of the last change read
-	read      map[int64]bundle.Kind // all changes read, by etag
-	documents map[string]bool       // the documents that exist according to the feed, by lower-case ID
+	remoteEtag int
+	position   int64                 // the etag of the last change read
+	read       map[int64]bundle.Kind // all changes read, by etag
+	documents  map[string]bool       // the documents that exist according to the feed, by lower-case ID
 }
 
 var feedIDs = rapid.SampledFrom([]string{"a", "ab", "B"})
@@ -75,10 +75,10 @@ func (f *feedReader) delete(t *rapid.T) {
 func (f *feedReader) addConflict(t *rapid.T) {
 	data, err := jsondoc.Parse([]byte(`{"N":1}`))
 	must(t, err)
-	f.incoming++
+	f.remoteEtag++
 	f.update(t, func(tx *storage.WriteTx) error {
 		_, err := f.store.AddConflict(tx, docstore.Version{Document: docstore.Document{
-			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.incoming),
+			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.remoteEtag),
 			LastModified: time.Unix(1e9, 0), Collection: "Users", Data: data,
 		}})
 		return err

@@ -27,7 +27,7 @@ type attachmentSet struct {
 // replicas reach the same result in whatever order they merge versions.
 func mergeAttachments(a, b attachmentSet) []Attachment {
 	if a.seen.HasExternalTag() || b.seen.HasExternalTag() {
-		a, b = a.asVersions(), b.asVersions()
+		a, b = a.withComparableVectors(), b.withComparableVectors()
 	}
 	merged := a.survivors(b)
 	for _, candidate := range b.survivors(a) {
@@ -41,7 +41,7 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 // withComparableVectors returns s with changevector.Vector.Version applied to all its change
 // vectors. The same write has different tags in different groups, so vectors are comparable only in
 // that form.
-func (s attachmentSet) asVersions() attachmentSet {
+func (s attachmentSet) withComparableVectors() attachmentSet {
 	s.list, s.seen = slices.Clone(s.list), s.seen.Version()
 	for i := range s.list {
 		s.list[i].ChangeVector = versionText(s.list[i].ChangeVector)

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	modelID = "docs/1"
+	modelDocumentID = "docs/1"
 	// modelContent is the content of every attachment. All replicas store it from the start.
 	modelContent = "content"
 )
@@ -60,12 +60,12 @@ type originModel struct {
 	rng *rand.Rand
 	// keepConflicts makes the replicas keep concurrent versions as a conflict instead of choosing a
 	// winner.
-	keepConflicts bool
-	userDeletes   bool // users delete and recreate the document; otherwise no extension may be lost
-	replicas      []*modelReplica
-	writes        []userWrite
-	messages      []modelMessage
-	extensions    int // the number of writes that each added a counter, a time series and an attachment
+	keepConflicts   bool
+	userDeletes     bool // users delete and recreate the document; otherwise no extension may be lost
+	replicas        []*modelReplica
+	writes          []userWrite
+	messages        []modelMessage
+	extensionWrites int // the number of writes that each added a counter, a time series and an attachment
 }
 
 // Replicas make user writes, and derived writes such as refreshes and changes of extensions, and
@@ -127,12 +127,12 @@ func (m *originModel) bodies(r *modelReplica) (bodies []int) {
 			}
 			bodies = append(bodies, int(n))
 		}
-		d, _, err := r.store.Get(tx, modelID)
+		d, _, err := r.store.Get(tx, modelDocumentID)
 		if _, inConflict := errors.AsType[*docstore.InConflictError](err); !inConflict {
 			m.must(err)
 			add(d.Data)
 		}
-		for v, err := range r.store.Versions(tx, modelID) {
+		for v, err := range r.store.Versions(tx, modelDocumentID) {
 			m.must(err)
 			add(v.Data)
 		}
@@ -161,7 +161,7 @@ func (m *originModel) step() {
 		m.put(r)
 	case n == 3 && m.userDeletes && (exists || inConflict):
 		r.update(m.t, func(tx *storage.WriteTx) error {
-			tombstone, _, err := r.store.Delete(tx, modelID, docstore.Any())
+			tombstone, _, err := r.store.Delete(tx, modelDocumentID, docstore.Any())
 			m.record(r, userWrite{at: tombstone.DeletedAt, deleted: true})
 			return err
 		})
@@ -182,7 +182,7 @@ func (m *originModel) put(r *modelReplica) {
 	data, err := jsondoc.Parse([]byte(text))
 	m.must(err)
 	r.update(m.t, func(tx *storage.WriteTx) error {
-		d, err := r.store.Put(tx, docstore.Put{ID: modelID, Data: data})
+		d, err := r.store.Put(tx, docstore.Put{ID: modelDocumentID, Data: data})
 		m.record(r, userWrite{at: d.LastModified})
 		return err
 	})
@@ -203,18 +203,18 @@ func (m *originModel) writeDerived(tx *storage.WriteTx, r *modelReplica, kind, b
 	switch kind {
 	case 0:
 		r.expired[body] = true
-		_, _, err = r.store.DeleteAutomatically(tx, modelID, docstore.Any())
+		_, _, err = r.store.DeleteAutomatically(tx, modelDocumentID, docstore.Any())
 	case 1, 2:
-		_, _, err = r.store.RemoveScheduleDate(tx, modelID, docstore.Refresh)
+		_, _, err = r.store.RemoveScheduleDate(tx, modelDocumentID, docstore.Refresh)
 	case 3:
-		_, _, err = r.store.SaveRevision(tx, modelID)
+		_, _, err = r.store.SaveRevision(tx, modelDocumentID)
 	default:
-		m.extensions++
-		name := fmt.Sprint("n", m.extensions)
+		m.extensionWrites++
+		name := fmt.Sprint("n", m.extensionWrites)
 		entries := []timeseries.Entry{{At: 1, Values: []float64{1}}}
-		_, counterErr := r.store.ChangeCounters(tx, modelID, []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
-		_, seriesErr := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelID, Name: name, Appends: entries})
-		err = errors.Join(counterErr, seriesErr, attachContent(tx, r.store, modelID, name))
+		_, counterErr := r.store.ChangeCounters(tx, modelDocumentID, []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
+		_, seriesErr := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelDocumentID, Name: name, Appends: entries})
+		err = errors.Join(counterErr, seriesErr, attachContent(tx, r.store, modelDocumentID, name))
 	}
 	return err
 }
@@ -310,7 +310,7 @@ func (m *originModel) exchange() {
 // document, it also checks that no extension was lost.
 func (m *originModel) describe(r *modelReplica) (text string) {
 	r.view(m.t, func(tx *storage.ReadTx) {
-		d, exists, err := r.store.Get(tx, modelID)
+		d, exists, err := r.store.Get(tx, modelDocumentID)
 		m.must(err)
 		if !exists {
 			return
@@ -324,8 +324,8 @@ func (m *originModel) describe(r *modelReplica) (text string) {
 			if names, err := jsondoc.Parse(list); err == nil {
 				got = names.Root().Len()
 			}
-			if got != m.extensions {
-				m.t.Fatalf("the document lists %s, want %d names", list, m.extensions)
+			if got != m.extensionWrites {
+				m.t.Fatalf("the document lists %s, want %d names", list, m.extensionWrites)
 			}
 		}
 	})

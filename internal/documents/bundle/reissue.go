@@ -98,7 +98,7 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 // therefore seem to have seen the attachment and deleted it; see mergeAttachments.
 func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	key := foldID(id)
-	var reused []Attachment
+	var toReissue []Attachment
 	for a, err := range s.attachments.All(tx, key) {
 		if err != nil {
 			return err
@@ -108,15 +108,15 @@ func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevec
 			return err
 		}
 		if vector.Etag(end.Tag, end.DatabaseID) > end.Etag {
-			reused = append(reused, a)
+			toReissue = append(toReissue, a)
 		}
 	}
 	// s.attachments.Put releases the content reference of the row that it replaces, so each new row
 	// needs a reference of its own.
-	if err := s.retainEach(tx, reused); err != nil {
+	if err := s.addContentRefs(tx, toReissue); err != nil {
 		return err
 	}
-	for _, a := range reused {
+	for _, a := range toReissue {
 		etag, vector, err := s.AllocateEtag(tx)
 		if err != nil {
 			return err

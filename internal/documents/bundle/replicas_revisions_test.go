@@ -137,38 +137,38 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)
-	a, b := replicas[0], replicas[2]
-	a.putInCollection(t, "a", "Kept", 1)
-	a.putInCollection(t, "a", "Kept", 2)
-	a.putInCollection(t, "b", "Purged", 1)
-	staleItems := a.feed(t, 0)
+	remover, receiver := replicas[0], replicas[2]
+	remover.putInCollection(t, "a", "Kept", 1)
+	remover.putInCollection(t, "a", "Kept", 2)
+	remover.putInCollection(t, "b", "Purged", 1)
+	staleItems := remover.feed(t, 0)
 	converge(t, replicas)
-	a.removeRevisions(t, "a", 1)
-	a.delete(t, "b")
+	remover.removeRevisions(t, "a", 1)
+	remover.delete(t, "b")
 	for _, item := range staleItems {
-		a.apply(t, item)
+		remover.apply(t, item)
 	}
 	converge(t, replicas)
 	for _, r := range replicas {
-		if kept, purged := len(r.revisions(t, "a")), len(r.revisions(t, "b")); kept != 1 || purged != 0 {
-			t.Errorf("document a has %d revisions and document b has %d, want 1 and 0", kept, purged)
+		if revisionsOfA, revisionsOfB := len(r.revisions(t, "a")), len(r.revisions(t, "b")); revisionsOfA != 1 || revisionsOfB != 0 {
+			t.Errorf("document a has %d revisions and document b has %d, want 1 and 0", revisionsOfA, revisionsOfB)
 		}
 		r.check(t)
 	}
 	var known changevector.Vector
-	a.view(t, func(tx *storage.ReadTx) {
+	remover.view(t, func(tx *storage.ReadTx) {
 		var err error
-		if known, err = a.store.KnownVector(tx); err != nil {
+		if known, err = remover.store.KnownVector(tx); err != nil {
 			t.Fatal(err)
 		}
 	})
-	b.update(t, func(tx *storage.WriteTx) error {
+	receiver.update(t, func(tx *storage.WriteTx) error {
 		for _, want := range []int{0, 2} {
-			counts, err := b.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
+			counts, err := receiver.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
 			if err != nil || counts.RemovedRevisions != want {
 				t.Errorf("purged %d removal records, want %d; %v", counts.RemovedRevisions, want, err)
 			}
-			if err := b.store.AdvanceSettled(tx, known); err != nil {
+			if err := receiver.store.AdvanceSettled(tx, known); err != nil {
 				return err
 			}
 		}

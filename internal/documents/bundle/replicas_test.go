@@ -306,26 +306,26 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	for _, r := range replicas {
 		r.put(t, "users/1")
 	}
-	vectors := func(r *replica) (group, document string) {
+	vectors := func(r *replica) (groupVector, documentVector string) {
 		r.view(t, func(tx *storage.ReadTx) {
 			c, _, _ := r.store.Counter(tx, "users/1", "x")
 			d, _, _ := r.store.Get(tx, "users/1")
-			group, document = c.ChangeVector, d.ChangeVector
+			groupVector, documentVector = c.ChangeVector, d.ChangeVector
 		})
-		return group, document
+		return groupVector, documentVector
 	}
 	converge(t, replicas)
 	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	sentGroup, document := vectors(a)
+	sentGroupVector, documentVector := vectors(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
 		t.Error("want the items to change the replica the first time only")
 	}
-	if group, got := vectors(b); group != sentGroup || got != document {
-		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", group, got, sentGroup, document)
+	if groupVector, got := vectors(b); groupVector != sentGroupVector || got != documentVector {
+		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", groupVector, got, sentGroupVector, documentVector)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	if got, _ := vectors(b); len(got) <= len(sentGroup) {
+	if got, _ := vectors(b); len(got) <= len(sentGroupVector) {
 		t.Errorf("vector after a local write = %s, want the replicated entry and a local one", got)
 	}
 }

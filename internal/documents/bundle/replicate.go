@@ -232,7 +232,7 @@ func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents Conte
 				continue
 			}
 			seen[a.Hash] = true
-			if _, ok, err := s.retain(tx, a.Hash, contents); err != nil {
+			if _, ok, err := s.addContentRef(tx, a.Hash, contents); err != nil {
 				return nil, nil, err
 			} else if ok {
 				retained = append(retained, a)
@@ -246,7 +246,7 @@ func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents Conte
 
 // ReleaseContents releases the references that RetainContents took.
 func (s *Store) ReleaseContents(tx *storage.WriteTx, retained []Attachment) error {
-	return s.releaseAll(tx, retained)
+	return s.releaseContentRefs(tx, retained)
 }
 
 // Apply stores an item from another replica, unless this replica already has it. settled is the
@@ -321,10 +321,10 @@ func (s *Store) applyWithAttachments(
 	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
 	var remote attachmentSet
-	if remote.list, _, err = s.retainAvailable(tx, item.Attachments, nil); err != nil {
+	if remote.list, _, err = s.addAvailableContentRefs(tx, item.Attachments, nil); err != nil {
 		return err
 	}
-	if err := s.retainEach(tx, local.list); err != nil {
+	if err := s.addContentRefs(tx, local.list); err != nil {
 		return err
 	}
 	in.Attachments = attachment.AppendList(nil, remote.list)
@@ -338,7 +338,7 @@ func (s *Store) applyWithAttachments(
 		}
 		merged = mergeAttachments(local, remote)
 	}
-	if err := s.retainEach(tx, merged); err != nil {
+	if err := s.addContentRefs(tx, merged); err != nil {
 		return err
 	}
 	// Turning a tombstone into a conflicting version drops the stored attachments. If a conflict is
@@ -360,12 +360,12 @@ func (s *Store) applyWithAttachments(
 			return err
 		}
 	}
-	return s.releaseAll(tx, append(local.list, remote.list...))
+	return s.releaseContentRefs(tx, append(local.list, remote.list...))
 }
 
 // addContentRefs takes one more reference to the content of each attachment. The contents must be
 // stored already.
-func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
+func (s *Store) addContentRefs(tx *storage.WriteTx, list []Attachment) error {
 	for _, a := range list {
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err

@@ -37,7 +37,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 	}
 	key := foldID(in.Put.ID)
 	if !in.SkipAttachments {
-		if in.Attachments, missing, err = s.retainAvailable(tx, in.Attachments, in.Contents); err != nil {
+		if in.Attachments, missing, err = s.addAvailableContentRefs(tx, in.Attachments, in.Contents); err != nil {
 			return nil, err
 		}
 		same, err := s.hasSameAttachments(tx, key, in.Attachments)
@@ -45,7 +45,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 			same, err = s.IsStored(tx, in.Put)
 		}
 		if err != nil || same {
-			return missing, errors.Join(err, s.releaseAll(tx, in.Attachments))
+			return missing, errors.Join(err, s.releaseContentRefs(tx, in.Attachments))
 		}
 		if !in.Put.Restore.SkipRevision {
 			err = s.EnsureRevision(tx, in.Put.ID, false)
@@ -87,12 +87,12 @@ func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocumen
 // addAvailableContentRefs takes a reference to the content of each attachment, and returns these
 // attachments in found. Attachments whose content is neither stored nor found by the ContentLookup
 // are returned in missing.
-func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
+func (s *Store) addAvailableContentRefs(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
 			return nil, nil, err
 		}
-		b, ok, err := s.retain(tx, a.Hash, contents)
+		b, ok, err := s.addContentRef(tx, a.Hash, contents)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -109,7 +109,7 @@ func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents
 // addContentRef takes a reference to the content with the hash h. If that content is not stored
 // yet, it calls the ContentLookup, which may be nil, and turns the resulting upload into a blob. It
 // returns false if there is no such upload either.
-func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
+func (s *Store) addContentRef(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
 	if _, exists, err := s.blobs.Get(tx, h); err != nil || exists {
 		if err != nil {
 			return blob.Blob{}, false, err
@@ -134,7 +134,7 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 }
 
 // releaseContentRefs releases one reference to the content of each attachment.
-func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
+func (s *Store) releaseContentRefs(tx *storage.WriteTx, list []Attachment) error {
 	s.mayHaveGarbage = s.mayHaveGarbage || len(list) > 0
 	for _, a := range list {
 		if err := s.blobs.Release(tx, a.Hash); err != nil {
@@ -203,7 +203,7 @@ func (s *Store) RestoreRevision(
 	if err != nil {
 		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Reason: "its @attachments are no list of attachments"}
 	}
-	if list, missing, err = s.retainAvailable(tx, list, contents); err != nil {
+	if list, missing, err = s.addAvailableContentRefs(tx, list, contents); err != nil {
 		return false, nil, err
 	}
 	in.Extensions.Attachments = attachment.AppendList(nil, list)
@@ -211,7 +211,7 @@ func (s *Store) RestoreRevision(
 	if err != nil {
 		return false, nil, err
 	}
-	return stored, missing, s.releaseAll(tx, list) // the revision has taken references of its own
+	return stored, missing, s.releaseContentRefs(tx, list) // the revision has taken references of its own
 }
 
 // RestoreSeries writes entries in the form in which another database stores them. They replace

@@ -240,9 +240,9 @@ func (w *seriesWrite) finish() (SeriesResult, error) {
 }
 
 // seriesNames returns the names of a document's time series as a JSON array, or nil if it has none.
-func (s *Store) seriesNames(tx storage.Tx, document []byte) ([]byte, error) {
+func (s *Store) seriesNames(tx storage.Tx, key []byte) ([]byte, error) {
 	var list []byte
-	for r, err := range s.series.Records(tx, document) {
+	for r, err := range s.series.Records(tx, key) {
 		if err != nil {
 			return nil, err
 		}

@@ -73,9 +73,9 @@ func (s *Store) SeriesStats(tx storage.Tx) seriesstore.Stats { return s.series.S
 
 // seriesSnapshot returns the summary of a document's time series that a revision stores: a JSON
 // object with the number of entries and the first and last timestamp of each series, by name.
-func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
+func (s *Store) seriesSnapshot(tx storage.Tx, key []byte) ([]byte, error) {
 	list := []byte{}
-	for r, err := range s.series.Records(tx, document) {
+	for r, err := range s.series.Records(tx, key) {
 		if err != nil {
 			return nil, err
 		}

@@ -43,7 +43,7 @@ func New(o Options) *Store {
 	o.Extensions = s
 	s.Store = docstore.New(o)
 	s.series = seriesstore.New(s.AllocateEtag)
-	s.counters.SetWriter(s.writerName)
+	s.counters.SetReplicaIDFunc(s.writerName)
 	return s
 }
 

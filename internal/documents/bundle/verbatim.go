@@ -29,7 +29,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents C
 	if err != nil {
 		return &docstore.InvalidDocumentError{ID: d.ID, Reason: "its @attachments are no list of attachments"}
 	}
-	list, missing, err := s.retainAvailable(tx, list, contents)
+	list, missing, err := s.addAvailableContentRefs(tx, list, contents)
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 
 // entry is a decoded counter of a group.
 type entry struct {
-	name  string
-	key   []byte // the name in lower case
-	parts Parts
+	name       string
+	foldedName []byte // the name in lower case
+	parts      Parts
 }
 
 // Apply merges a group row from another replica. The caller must have validated the row with
@@ -47,7 +47,7 @@ func (s *Store) decodeEntries(r *table.Row) (list []entry, err error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entry{name: c.Name, key: fold(nil, c.Name), parts: c.Parts})
+		list = append(list, entry{name: c.Name, foldedName: fold(nil, c.Name), parts: c.Parts})
 	}
 	return list, nil
 }
@@ -69,7 +69,7 @@ type groupMerge struct {
 func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
-	row, ok, err := m.store.findGroup(m.tx, document, list[0].key)
+	row, ok, err := m.store.findGroup(m.tx, document, list[0].foldedName)
 	if err != nil || !ok {
 		return len(list), err
 	}
@@ -86,7 +86,7 @@ func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 		if !bytes.Equal(row.Field(countrow.FieldDocument), document) {
 			break
 		}
-		n, _ := slices.BinarySearchFunc(list, row.Field(countrow.FieldFirst), func(e entry, first []byte) int { return bytes.Compare(e.key, first) })
+		n, _ := slices.BinarySearchFunc(list, row.Field(countrow.FieldFirst), func(e entry, first []byte) int { return bytes.Compare(e.foldedName, first) })
 		return n, nil
 	}
 	return len(list), nil
@@ -124,11 +124,11 @@ func (m *groupMerge) mergeEntries(list []entry) (merged []entry, changed bool) {
 	old := m.old
 	merged = make([]entry, 0, len(old)+len(list))
 	for _, e := range list {
-		for len(old) > 0 && bytes.Compare(old[0].key, e.key) < 0 {
+		for len(old) > 0 && bytes.Compare(old[0].foldedName, e.foldedName) < 0 {
 			merged, old = append(merged, old[0]), old[1:]
 		}
 		var before entry
-		if len(old) > 0 && bytes.Equal(old[0].key, e.key) {
+		if len(old) > 0 && bytes.Equal(old[0].foldedName, e.foldedName) {
 			before, old = old[0], old[1:]
 			e.name, e.parts = mergeCounters(before.name, before.parts, e.name, e.parts)
 		}
@@ -157,15 +157,15 @@ func (m *groupMerge) addOutcome(before, after entry) {
 
 // put stores encodedCounters as one group, or as several if they are too large for one. firstName
 // is the lowest name that they cover. Each group gets its own etag.
-func (m *groupMerge) put(firstName, entries []byte) error {
-	g := countrow.Group{Entries: entries}
-	if len(entries) > groupBytesMax {
+func (m *groupMerge) put(firstName, encodedCounters []byte) error {
+	g := countrow.Group{Entries: encodedCounters}
+	if len(encodedCounters) > groupBytesMax {
 		if middle := g.Middle(); middle > 0 {
-			if err := m.put(firstName, entries[:middle]); err != nil {
+			if err := m.put(firstName, encodedCounters[:middle]); err != nil {
 				return err
 			}
-			e, _, _ := countrow.NextEntry(entries[middle:])
-			return m.put(fold(nil, e.Name), entries[middle:])
+			e, _, _ := countrow.NextEntry(encodedCounters[middle:])
+			return m.put(fold(nil, e.Name), encodedCounters[middle:])
 		}
 	}
 	etag, ownVector, err := m.stamp()
@@ -179,7 +179,7 @@ func (m *groupMerge) put(firstName, entries []byte) error {
 			return err
 		}
 	}
-	return w.putGroup(m.store, m.tx, firstName, w.version, entries)
+	return w.putGroup(m.store, m.tx, firstName, w.version, encodedCounters)
 }
 
 // mergeCounters merges two versions of a counter, and returns its name and parts. If one version is
@@ -210,7 +210,7 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 		if !slices.ContainsFunc(list, func(e entry) bool { return e.parts.Live() }) {
 			continue
 		}
-		if err := w.stamp(stamp); err != nil {
+		if err := w.assignVersion(stamp); err != nil {
 			return err
 		}
 		w.group = countrow.Group{}

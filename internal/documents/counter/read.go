@@ -102,7 +102,7 @@ func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 
 // GroupCount returns the number of groups, without a scan. A document with few counters has one
 // group.
-func (s *Store) Groups(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
+func (s *Store) GroupCount(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
 
 // findGroup returns the group that covers a lower-case name: the document's last group whose lowest
 // covered name (countrow.FieldFirst) is not greater than name. document is the lower-case ID

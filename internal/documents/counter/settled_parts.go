@@ -80,7 +80,7 @@ func (s *Store) RemovePart(tx *storage.WriteTx, ref PartRef, stamp Stamp) error 
 	if has, err := s.HasPart(tx, ref); err != nil || !has {
 		return err
 	}
-	removed := []entry{{name: ref.Name, key: fold(nil, ref.Name), parts: Parts{ref.Part}}}
+	removed := []entry{{name: ref.Name, foldedName: fold(nil, ref.Name), parts: Parts{ref.Part}}}
 	removed[0].parts.Remove()
 	m := groupMerge{store: s, tx: tx, stamp: stamp}
 	if _, err := m.load(append(bytes.Clone(ref.Document), 0), removed); err != nil {

@@ -18,23 +18,23 @@ import (
 // Store stores the counters of one database.
 type Store struct {
 	// replicaID is the ID that was passed to New. Decoding reuses this string for equal IDs.
-	replicaID string
-	writerID  func() string // returns the ID under which additions are recorded; see SetReplicaIDFunc
-	groups    *table.Table
-	scratch   groupWrite // reused by the single writer
+	replicaID        string
+	currentReplicaID func() string // returns the ID under which additions are recorded; see SetReplicaIDFunc
+	groups           *table.Table
+	scratch          groupWrite // reused by the single writer
 }
 
 // New returns the counter store of the replica with the given ID. The ID has the form of
 // countrow.Part.Copy: the node tag, a hyphen and the database ID.
 func New(replicaID string) *Store {
 	invariant.Assert(replicaID != "", "a counter store needs a replica ID")
-	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroupsTable()}
+	return &Store{replicaID: replicaID, currentReplicaID: func() string { return replicaID }, groups: newGroupsTable()}
 }
 
 // SetReplicaIDFunc sets the function that returns the replica ID under which Do records additions.
 // It is for a replica whose ID can change. The caller must call SetReplicaIDFunc before the first
 // write.
-func (s *Store) SetWriter(id func() string) { s.writerID = id }
+func (s *Store) SetReplicaIDFunc(id func() string) { s.currentReplicaID = id }
 
 // OpKind is the kind of an operation on a counter.
 type OpKind uint8
@@ -99,13 +99,13 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 		out.Counter = w.counter()
 		return out, nil
 	}
-	if total, _ := w.parts.Total(); op.Kind == Increment && !w.parts.Fits(s.writerID(), op.Value) {
+	if total, _ := w.parts.Total(); op.Kind == Increment && !w.parts.Fits(s.currentReplicaID(), op.Value) {
 		return Outcome{}, &OverflowError{Name: w.name, Value: total, Delta: op.Value}
 	}
-	if err := w.stamp(stamp); err != nil {
+	if err := w.assignVersion(stamp); err != nil {
 		return Outcome{}, err
 	}
-	w.apply(s.writerID(), op)
+	w.apply(s.currentReplicaID(), op)
 	out.Exists, out.Changed, out.Counter = w.parts.Live(), true, w.counter()
 	return out, w.put(s, tx)
 }
@@ -138,11 +138,11 @@ func truncateName(name string) string {
 // groupWrite holds one counter and its group while they are read or changed. It copies everything
 // that it reads from pages, because the first write to the transaction invalidates them.
 type groupWrite struct {
-	document  []byte  // the lower-case ID, followed by a zero byte
-	key       []byte  // the lower-case counter name
-	firstName []byte  // the lowest name that the group covers
-	old       version // the group's version before the change; its etag is 0 for a new group
-	version   version // the group's current version
+	document   []byte  // the lower-case ID, followed by a zero byte
+	foldedName []byte  // the lower-case counter name
+	firstName  []byte  // the lowest name that the group covers
+	old        version // the group's version before the change; its etag is 0 for a new group
+	version    version // the group's current version
 	// group holds the encoded counters of the whole group.
 	group countrow.Group
 	// position is the place of this counter in group.Entries.
@@ -162,7 +162,7 @@ type version struct {
 
 // reset prepares w for another counter. It keeps the buffers unless they have grown too large.
 func (w *groupWrite) reset() {
-	w.document, w.key, w.firstName, w.field = w.document[:0], w.key[:0], w.firstName[:0], w.field[:0]
+	w.document, w.foldedName, w.firstName, w.field = w.document[:0], w.foldedName[:0], w.firstName[:0], w.field[:0]
 	w.group.Entries = w.group.Entries[:0]
 	if cap(w.group.Entries) > scratchBytesMax {
 		w.group.Entries, w.field = nil, nil
@@ -177,8 +177,8 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 		return nil // no such counter can exist or be created
 	}
 	w.document = append(append(w.document, document...), 0)
-	w.key = fold(w.key, name)
-	row, ok, err := s.findGroup(tx, w.document, w.key)
+	w.foldedName = fold(w.foldedName, name)
+	row, ok, err := s.findGroup(tx, w.document, w.foldedName)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 	} else {
 		w.group.Replicas = w.group.Replicas[:0]
 	}
-	if w.position, ok = w.group.Find(w.key); !ok {
+	if w.position, ok = w.group.Find(w.foldedName); !ok {
 		return corruptError(document, "a group that cannot be read")
 	}
 	if w.position.Start == w.position.End {
@@ -224,7 +224,7 @@ func (w *groupWrite) isChangedBy(op Op) bool {
 
 // assignVersion gives the group its new version: the next etag, and the old change vector merged
 // with the vector of this write.
-func (w *groupWrite) stamp(stamp Stamp) error {
+func (w *groupWrite) assignVersion(stamp Stamp) error {
 	etag, vector, err := stamp()
 	if err != nil {
 		return err
@@ -276,7 +276,7 @@ func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	e, _, _ := countrow.NextEntry(upper)
 	upperFirstName := fold(nil, e.Name)
 	lowerVersion, upperVersion := w.version, w.old
-	if bytes.Compare(w.key, upperFirstName) >= 0 {
+	if bytes.Compare(w.foldedName, upperFirstName) >= 0 {
 		lowerVersion, upperVersion = w.old, w.version
 	}
 	// No two rows may have the same etag. Write the lower half first: it replaces the existing row,

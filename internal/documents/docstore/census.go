@@ -114,11 +114,11 @@ func (s *Store) FindOutdated(
 // That replica once had localVector, so a later version of the same document would descend from
 // that vector. The result is false if this replica's known vector includes remoteVector, because
 // the other replica would then not send its document to replace the deleted local one.
-func isRecreated(local changevector.Vector, remote string, known changevector.Vector) bool {
-	vector, err := changevector.Parse(remote)
+func isRecreated(localVector changevector.Vector, remoteVector string, known changevector.Vector) bool {
+	vector, err := changevector.Parse(remoteVector)
 	if err != nil || Contains(known, vector) {
 		return false
 	}
-	order, _ := changevector.CompareStates(vector, local)
+	order, _ := changevector.CompareStates(vector, localVector)
 	return order == changevector.Conflict
 }

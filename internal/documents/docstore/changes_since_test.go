@@ -75,15 +75,15 @@ func TestChangeFeed_ReportsWritesSinceEtag(t *testing.T) {
 				}
 			}
 			for _, id := range []string{"users/1", "users/2", "x"} {
-				expected, wasSeen := stateBefore[id]
-				if !wasSeen {
+				expected, existedBefore := stateBefore[id]
+				if !existedBefore {
 					expected = docstore.Missing()
 				}
 				_, exists, err := f.store.Get(tx, id)
 				if err != nil {
 					t.Fatal(err)
 				}
-				want := !written[id] || !wasSeen && !exists
+				want := !written[id] || !existedBefore && !exists
 				if got, _, err := f.store.Matches(tx, id, expected); got != want || err != nil {
 					t.Errorf("Matches(%s) = %v, %v, want %v", id, got, err, want)
 				}

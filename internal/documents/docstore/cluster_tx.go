@@ -66,7 +66,7 @@ func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, e
 // change vectors. They do if it is the sole replica and replicates externally. Its Raft log may be
 // rolled back with its files, so that Raft indexes are reused. Only the epoch in that entry then
 // shows other databases that a write is new (docs/adr/0106).
-func (s *Store) stampsClusterTx() bool {
+func (s *Store) addsEntryToClusterTx() bool {
 	return s.external.Load() && !s.grouped.Load()
 }
 
@@ -85,7 +85,7 @@ func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx
 	applied := previous.Etag(ClusterTxTag, clusterTx.ID)
 	// A transaction of this cluster has ForeignRaftTag if it came back through another group. A
 	// sole replica ignores such an entry, which may be from before a rollback of its Raft log.
-	if !s.stampsClusterTx() {
+	if !s.addsEntryToClusterTx() {
 		applied = max(applied, previous.Etag(changevector.ForeignRaftTag, clusterTx.ID))
 	}
 	return err == nil && applied >= clusterTx.Index, errors.Join(err, w.finish())

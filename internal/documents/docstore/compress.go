@@ -32,7 +32,7 @@ func (w *write) compressionSession() *compression.Session {
 	s := w.store
 	if s.session == nil || s.sessionTx != w.tx {
 		if s.session != nil {
-			s.session.Drop() // TakeSession never took this session, so its transaction was rolled back
+			s.session.Discard() // TakeSession never took this session, so its transaction was rolled back
 		}
 		s.session, s.sessionTx = s.compression.Begin(w.tx), w.tx
 	}

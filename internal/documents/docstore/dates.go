@@ -36,9 +36,9 @@ type dates [len(schedules)]uint64
 func encodeDate(at time.Time) uint64 { return uint64(timeToTicks(at)) ^ 1<<63 }
 
 // readDate parses value into d.dates if property belongs to a schedule. It treats null as absent.
-func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
+func (d *inputDocument) readDate(id string, property []byte, value jsondoc.Value) error {
 	for i := range schedules {
-		if string(key) != schedules[i].key || value.IsNull() {
+		if string(property) != schedules[i].key || value.IsNull() {
 			continue
 		}
 		if value.Kind() == jsondoc.String {
@@ -48,7 +48,7 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 			}
 		}
 		return &InvalidDocumentError{
-			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, this is %.40s", key, value.Raw()),
+			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, this is %.40s", property, value.Raw()),
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 // parseDates returns the schedule times of a stored document. It ignores invalid dates, which older
 // releases stored without validation.
 func parseDates(body jsondoc.Doc) (d dates) {
-	meta, _ := body.Root().Field(metadataName)
+	meta, _ := body.Root().Field(metadataProperty)
 	for i := range schedules {
 		if value, ok := meta.Field(schedules[i].key); ok && value.Kind() == jsondoc.String {
 			if at, err := timestamp.ParseDate(value.Str()); err == nil {
@@ -145,7 +145,7 @@ func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Sche
 	if err != nil || !ok {
 		return Document{}, false, err
 	}
-	body, err := jsondoc.Remove(d.Data, []string{metadataName, schedules[schedule].key})
+	body, err := jsondoc.Remove(d.Data, []string{metadataProperty, schedules[schedule].key})
 	if err != nil || len(body) == len(d.Data) {
 		return Document{}, false, err
 	}

@@ -14,7 +14,7 @@ import (
 //
 // Every second document expires, each a day earlier than the one before, so Due must yield them in
 // the reverse order of their IDs.
-func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
+func TestTrackDates_SchedulesLegacyDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	var want []string

@@ -16,30 +16,30 @@ import (
 
 // collectionReader tracks the documents of a collection using only Store.InCollection and
 // Store.RemovedDocuments. The collection "" means all documents, which it reads with Store.Since.
-type follower struct {
+type collectionReader struct {
 	collection               string
 	writtenEtag, removedEtag int64 // the etags up to which it has read the written and the removed documents
 	ids                      map[string]bool
 }
 
-func (f *follower) catchUp(t *rapid.T, store *docstore.Store, tx storage.Tx) {
-	for removed, err := range store.RemovedDocuments(tx, f.collection, f.removedEtag) {
-		if err != nil || removed.Etag <= f.removedEtag {
-			t.Fatalf("RemovedDocuments yielded %+v after etag %d, error %v, want a higher etag", removed, f.removedEtag, err)
+func (r *collectionReader) catchUp(t *rapid.T, store *docstore.Store, tx storage.Tx) {
+	for removed, err := range store.RemovedDocuments(tx, r.collection, r.removedEtag) {
+		if err != nil || removed.Etag <= r.removedEtag {
+			t.Fatalf("RemovedDocuments yielded %+v after etag %d, error %v, want a higher etag", removed, r.removedEtag, err)
 		}
-		delete(f.ids, strings.ToLower(removed.ID))
-		f.removedEtag = removed.Etag
+		delete(r.ids, strings.ToLower(removed.ID))
+		r.removedEtag = removed.Etag
 	}
-	documents := store.Since(tx, f.writtenEtag, 0)
-	if f.collection != "" {
-		documents = store.InCollection(tx, f.collection, f.writtenEtag)
+	documents := store.Since(tx, r.writtenEtag, 0)
+	if r.collection != "" {
+		documents = store.InCollection(tx, r.collection, r.writtenEtag)
 	}
 	for d, err := range documents {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.ids[strings.ToLower(d.ID)] = true
-		f.writtenEtag = d.Etag
+		r.ids[strings.ToLower(d.ID)] = true
+		r.writtenEtag = d.Etag
 	}
 }
 
@@ -74,8 +74,8 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
 		defer f.checkAndClose()
-		followers := []*follower{{collection: "a"}, {collection: "B"}, {}}
-		for _, reader := range followers {
+		readers := []*collectionReader{{collection: "a"}, {collection: "B"}, {}}
+		for _, reader := range readers {
 			reader.ids = map[string]bool{}
 		}
 		pick := func(name string, choices ...string) string { return rapid.SampledFrom(choices).Draw(t, name) }
@@ -115,12 +115,12 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 				})
 			},
 			"follow": func(t *rapid.T) {
-				f.MustView(t, func(tx storage.Tx) { followers[rapid.IntRange(0, 2).Draw(t, "reader")].catchUp(t, f.store, tx) })
+				f.MustView(t, func(tx storage.Tx) { readers[rapid.IntRange(0, 2).Draw(t, "reader")].catchUp(t, f.store, tx) })
 			},
 		})
 		f.MustView(t, func(tx storage.Tx) {
 			all := map[string]bool{}
-			for _, reader := range followers {
+			for _, reader := range readers {
 				reader.catchUp(t, f.store, tx)
 				want := map[string]bool{}
 				for d, err := range f.store.Newest(tx) {

@@ -132,9 +132,9 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 // EndEpoch cuts off the epoch end.DatabaseID after end.Etag, and starts nextEpoch. The store then
 // no longer claims the later etags, so it accepts the writes that other replicas have under them.
 // In the same transaction, the caller must reissue the rows that have such etags; see Reissue.
-func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch) error {
+func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, nextEpoch Epoch) error {
 	s.epochs.forWrite() // Run the epoch policy now, so that it cannot replace nextEpoch later.
-	s.epochs.next.Store(&next)
+	s.epochs.next.Store(&nextEpoch)
 	w := s.startWrite(tx, verbApply, Any())
 	written, err := changevector.Parse(string(w.state.vector))
 	if w.err == nil {

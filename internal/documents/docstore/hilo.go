@@ -64,12 +64,12 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	if err != nil {
 		return HiLoRange{}, err
 	}
-	floor, err := a.floor(tx, h)
+	lowerBound, err := a.lowerBound(tx, h)
 	if err != nil {
 		return HiLoRange{}, err
 	}
 	now := ticksToTime(timeToTicks(a.store.now()))
-	used, size := max(h.maxIssued, floor, r.LastMax, 0), nextHiLoSize(r, now)
+	used, size := max(h.maxIssued, lowerBound, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Reason: "there are no numbers left"}
 	}
@@ -122,7 +122,7 @@ func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) e
 // lowerBound returns the number that the next range must start above, whatever the HiLo document
 // says. A write from another replica can lower its Max, but this replica must not repeat its own
 // numbers. Deleting the document restarts the numbering, so the bound is then 0.
-func (a HiLoAllocator) floor(tx storage.Tx, h hiLoDocument) (int64, error) {
+func (a HiLoAllocator) lowerBound(tx storage.Tx, h hiLoDocument) (int64, error) {
 	replicated, err := a.isReplicated(tx)
 	if err != nil || !replicated || !h.exists {
 		return 0, err

@@ -69,12 +69,12 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 
 // UnusedID returns an unused ID with the given prefix: the one that Put would generate after
 // another skippedEtags etags were assigned, or else the next free one.
-func (s *Store) UnusedID(tx storage.Tx, prefix string, skip int) (string, error) {
+func (s *Store) UnusedID(tx storage.Tx, prefix string, skippedEtags int) (string, error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {
 		return "", err
 	}
-	for etag := state.etag + 1 + int64(skip); ; etag++ {
+	for etag := state.etag + 1 + int64(skippedEtags); ; etag++ {
 		id := string(appendEtagID(nil, prefix, etag, s.tag))
 		if err := checkID(id); err != nil {
 			return "", err

@@ -151,7 +151,7 @@ func (w *write) stampOrigin() {
 // transaction, because the write's change vector also has the entries of the version that it
 // replaces, which can differ between replicas. It is zero if that version has no ordinary writes.
 func (w *write) clusterTxOrigin() Origin {
-	if w.store.stampsClusterTx() || len(ordinaryWrites(string(w.oldVector))) == 0 {
+	if w.store.addsEntryToClusterTx() || len(ordinaryWrites(string(w.oldVector))) == 0 {
 		return Origin{}
 	}
 	vector := changevector.Vector{}.With(ClusterTxTag, w.clusterTx.Index, w.clusterTx.ID)

@@ -15,17 +15,17 @@ import (
 // mergeRevision merges the stored revision into incoming. It unites the flags, and takes each
 // extension list from the side where it sorts higher, so that all replicas agree. same is true if
 // incoming adds nothing. Otherwise the caller must replace the stored row, at replacedKey.
-func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
+func mergeRevision(incoming *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
 	const ignored = docrow.HasExtensions | docrow.BeginsCommand
 	flags := docrow.AllFlags(field) &^ ignored
-	merged := in.Flags&^ignored | flags
+	merged := incoming.Flags&^ignored | flags
 	same = merged&^docrow.Late == flags&^docrow.Late
 	for _, list := range [...]struct{ given, stored *[]byte }{
-		{&in.Extensions.Attachments, &lists.Attachments},
-		{&in.Extensions.Counters, &lists.Counters},
-		{&in.Extensions.TimeSeries, &lists.TimeSeries},
+		{&incoming.Extensions.Attachments, &lists.Attachments},
+		{&incoming.Extensions.Counters, &lists.Counters},
+		{&incoming.Extensions.TimeSeries, &lists.TimeSeries},
 	} {
 		if bytes.Compare(*list.given, *list.stored) > 0 {
 			same = false
@@ -35,7 +35,7 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte,
 	}
 	// The flag docrow.Late makes replication send the merged revision even to replicas that already
 	// know the writes in its change vector.
-	in.Flags = merged | docrow.Late
+	incoming.Flags = merged | docrow.Late
 	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	metadataName   = docrow.MetadataName
-	collectionName = docrow.CollectionName
+	metadataProperty   = docrow.MetadataName
+	collectionProperty = docrow.CollectionName
 )
 
 // isServerOwned reports whether a metadata property is written by the server. Values that clients
@@ -52,7 +52,7 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 	if root.Kind() != jsondoc.Object {
 		return input, &InvalidDocumentError{ID: id, Reason: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
 	}
-	meta, ok := root.Field(metadataName)
+	meta, ok := root.Field(metadataProperty)
 	if !ok {
 		return input, nil
 	}
@@ -69,7 +69,7 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 		switch key := raw[1 : len(raw)-1]; {
 		case isServerOwned(string(key)):
 			input.needsStrip = true
-		case string(key) == collectionName:
+		case string(key) == collectionProperty:
 			if err := input.readCollection(id, value); err != nil {
 				return input, err
 			}
@@ -129,7 +129,7 @@ func (d *inputDocument) appendStripped(dst []byte, collection string) []byte {
 	for i := range d.meta.Len() {
 		key, value := d.meta.Entry(i)
 		raw := key.Raw()
-		isCollection := string(raw) == `"`+collectionName+`"`
+		isCollection := string(raw) == `"`+collectionProperty+`"`
 		if isServerOwned(string(raw[1:len(raw)-1])) || isCollection && d.collection == nil {
 			continue
 		}

@@ -220,7 +220,7 @@ func (w *write) stampVector() {
 		return
 	}
 	previous := w.oldVector
-	if w.store.stampsClusterTx() {
+	if w.store.addsEntryToClusterTx() {
 		if previous, w.err = w.store.appendVector(nil, previous, w.state.etag); w.err != nil {
 			return
 		}

@@ -83,7 +83,7 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 		if r.parse(foreign.FromShell(body)) == nil {
 			return nil
 		}
-	case r.wrapping == unwrapped && bytes.Contains(body, []byte(`\\"`)) && isJSON(removeWrapping(copyText, body)):
+	case r.wrapping == noWrapping && bytes.Contains(body, []byte(`\\"`)) && isJSON(removeWrapping(copyText, body)):
 		syntax.Hint = doubledBackslashes.Remedy
 	}
 	return err

@@ -22,8 +22,8 @@ type column struct {
 	duplicateHeader string     // the header, if an earlier column maps to the same field
 	givenType       ColumnType // the type that the user has set
 	// renamed is true if the user has set the name.
-	renamed bool
-	isKey   bool // the column is @id or @collection
+	renamed          bool
+	isIDOrCollection bool // the column is @id or @collection
 	// integers of at least this length are codes, such as postal codes, not numbers; 0 unless the
 	// name suggests codes
 	codeBytesMin int
@@ -89,7 +89,7 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 		}
 		d.layout.formulasEscaped, text = true, text[1:]
 	}
-	text, _ = cell.Formula(text)
+	text, _ = cell.UnwrapFormula(text)
 	return string(text)
 }
 
@@ -176,7 +176,7 @@ func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) e
 	}
 	c.name = pathText(path)
 	fields.assigned[c.name] = true
-	c.isKey, c.codeBytesMin = c.name == idName || c.name == collectionName, minCodeLength(c.name)
+	c.isIDOrCollection, c.codeBytesMin = c.name == idName || c.name == collectionName, minCodeLength(c.name)
 	return d.root.add(path, c)
 }
 

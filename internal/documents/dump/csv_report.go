@@ -127,7 +127,7 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 		described.Type = Text
 	case described.Type == AutoType && stats.kinds&^noValue != 0:
 		described.Reason = "its first rows are empty"
-	case described.Type == Text && !c.isKey:
+	case described.Type == Text && !c.isIDOrCollection:
 		described.Reason = textReason(c)
 	}
 	return described
@@ -211,7 +211,7 @@ func (d *csvDecoder) columnNote(c *column) string {
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
 	case conv.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
-	case conv.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
+	case conv.typ == Text && !c.isIDOrCollection && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
 		(c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
 		notes = append(notes, "imported as text, because "+textReason(c))
 	}
@@ -247,7 +247,7 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as "+
 			"numbers: if they are dates, format the cells as dates and save the file again",
 			quote(stats.distinctCells[0]))
-	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
+	case c.givenType == AutoType && !c.isIDOrCollection && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
 	return ""

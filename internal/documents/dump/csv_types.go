@@ -147,11 +147,11 @@ func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 	case c.givenType == Number:
 		conv.decimal = d.knownDecimal(k)
 	case c.givenType != AutoType:
-	case d.opts.DateOrder != "" && !c.isKey && d.areDates(k&^cell.Quoted):
+	case d.opts.DateOrder != "" && !c.isIDOrCollection && d.areDates(k&^cell.Quoted):
 		conv.typ = Date
 	case d.layout.exact || d.layout.quotesStrings:
 		conv.typ = Mixed
-	case c.isKey || k == 0 && c.stats.hasEmptyString && d.keepsEmptyStrings():
+	case c.isIDOrCollection || k == 0 && c.stats.hasEmptyString && d.keepsEmptyStrings():
 		conv.typ = Text
 	default:
 		conv.typ, conv.decimal = d.inferType(k)

@@ -32,7 +32,7 @@ func (d *csvDecoder) keepsEmptyStrings() bool {
 // spreadsheets.
 func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, []byte) {
 	if !d.layout.exact && (text[0] == '=' || text[0] == '\'') {
-		if inner, ok := cell.Formula(text); ok {
+		if inner, ok := cell.UnwrapFormula(text); ok {
 			return cell.Word | cell.Quoted, inner
 		}
 		if d.layout.formulasEscaped && isEscapedFormula(text) {
@@ -101,7 +101,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 	c.stats.emptyCells++
 	switch typ := c.conversion.typ; {
-	case c.isKey || c.unnamed && c.sampleKinds == 0:
+	case c.isIDOrCollection || c.unnamed && c.sampleKinds == 0:
 		return false
 	case quoted && (typ == Text || typ == AutoType) && d.keepsEmptyStrings():
 		if n, _ := d.row.countNonEmptyCells(); n == 0 { // the quotes only keep the row from being skipped as blank
@@ -230,7 +230,7 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 		}
 	}
 	kind := d.classifier.Classify(text)
-	isText := quoted && d.quotesMeanText(text) || c.isKey && kind.Has(cell.JSONNumbers)
+	isText := quoted && d.quotesMeanText(text) || c.isIDOrCollection && kind.Has(cell.JSONNumbers)
 	if isText {
 		kind |= cell.Quoted
 	}

@@ -43,7 +43,7 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 		return Attachments, d.text.position(0), nil
 	}
 	for {
-		found, err := d.advance()
+		found, err := d.step()
 		if err != nil {
 			return 0, Position{}, err
 		}
@@ -60,7 +60,7 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 
 // step consumes the next part of the dump on the way to an item, such as a bracket, a comma or the
 // name of a member. It reports whether the window is now at an item.
-func (d *dumpDecoder) advance() (found bool, err error) {
+func (d *dumpDecoder) step() (found bool, err error) {
 	c, ok := d.text.peek()
 	if !ok {
 		return false, &truncation{d.location()}

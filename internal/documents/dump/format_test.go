@@ -14,13 +14,13 @@ import (
 
 // docExample returns the code block that follows the HTML comment <!-- name --> in
 // docs/format/dump.md.
-func docExample(t *testing.T, mark string) string {
+func docExample(t *testing.T, name string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/dump.md")
 	check(t, err)
-	_, block, ok := strings.Cut(string(page), "<!-- "+mark+" -->\n```")
+	_, block, ok := strings.Cut(string(page), "<!-- "+name+" -->\n```")
 	if !ok {
-		t.Fatalf("docs/format/dump.md has no %s", mark)
+		t.Fatalf("docs/format/dump.md has no %s", name)
 	}
 	_, block, _ = strings.Cut(block, "\n")
 	block, _, _ = strings.Cut(block, "```")

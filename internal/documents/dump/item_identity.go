@@ -8,7 +8,7 @@ import "encoding/binary"
 //
 // The importer hashes these bytes to generate document IDs that are the same in a repeated import,
 // so the bytes must not change between releases.
-func (r *Reader) AppendRow(dst []byte, item *Item) []byte {
+func (r *Reader) AppendHashInput(dst []byte, item *Item) []byte {
 	table, ok := r.decoder.(*csvDecoder)
 	if !ok {
 		return append(dst, item.Doc.Text()...)

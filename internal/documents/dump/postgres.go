@@ -15,10 +15,10 @@ import (
 type wrapping uint8
 
 const (
-	unwrapped wrapping = iota
-	psqlTable          // a header, a + at the end of each continued line, and a row count
-	copyText           // COPY: backslashes are doubled, and line breaks are \n
-	copyCSV            // COPY … CSV: each value is quoted, and its quotes are doubled
+	noWrapping wrapping = iota
+	psqlTable           // a header, a + at the end of each continued line, and a row count
+	copyText            // COPY: backslashes are doubled, and line breaks are \n
+	copyCSV             // COPY … CSV: each value is quoted, and its quotes are doubled
 )
 
 var wrappingNotes = [...]string{
@@ -52,7 +52,7 @@ func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 		}
 	}
 	if !hasPrefix(b, []byte("{")) && !hasPrefix(b, []byte("[")) {
-		return unwrapped, 0
+		return noWrapping, 0
 	}
 	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
 		if !isWellFormed(b) && isWellFormed(removeWrapping(psqlTable, b)) {
@@ -60,11 +60,11 @@ func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 		}
 	}
 	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
-		if !isWellFormed(b) && isCopyText(b) && isWellFormed(removeWrapping(copyText, b)) {
+		if !isWellFormed(b) && hasOnlyCopyEscapes(b) && isWellFormed(removeWrapping(copyText, b)) {
 			return copyText, 0
 		}
 	}
-	return unwrapped, 0
+	return noWrapping, 0
 }
 
 func isJSON(b []byte) bool {
@@ -95,7 +95,7 @@ func isWellFormed(b []byte) bool {
 }
 
 // hasOnlyCopyEscapes reports whether all backslashes in b are escapes that COPY writes.
-func isCopyText(b []byte) bool {
+func hasOnlyCopyEscapes(b []byte) bool {
 	for i := 0; i+1 < len(b); i++ {
 		if b[i] != '\\' {
 			continue
@@ -223,10 +223,10 @@ func (r *Reader) unwrap() {
 		return
 	}
 	w, headerBytes := detectWrapping(b)
-	if w == unwrapped && r.opts.Origin == PostgreSQLCopy {
+	if w == noWrapping && r.opts.Origin == PostgreSQLCopy {
 		w = copyText
 	}
-	if w == unwrapped {
+	if w == noWrapping {
 		return
 	}
 	r.text.advance(headerBytes)

@@ -71,7 +71,7 @@ func (r *Reader) chooseJSONDecoder() decoder {
 
 // foreignDialects holds the conversion for the documents of each origin. Documents of other origins
 // need none.
-var dialects = map[Origin]foreign.Dialect{
+var foreignDialects = map[Origin]foreign.Dialect{
 	MongoDB: foreign.Mongo, CouchDB: foreign.Couch, DynamoDB: foreign.Dynamo, PostgreSQL: foreign.Postgres, Elasticsearch: foreign.Elastic,
 }
 
@@ -86,7 +86,7 @@ func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
 		r.report.Origin = detectOrigin(sampleObjects(peekHead(r.text)))
 	}
-	dialect := dialects[r.report.Origin]
+	dialect := foreignDialects[r.report.Origin]
 	if path, ok := r.decoder.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.listIsObject()) {
 		dialect = foreign.Plain
 	}
@@ -94,7 +94,7 @@ func (r *Reader) recognize() {
 		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	}
 	r.hints.pathGiven = r.opts.Path != ""
-	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
+	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == noWrapping
 }
 
 // csvConverter returns the converter that derives the IDs of CSV rows from their key columns, as

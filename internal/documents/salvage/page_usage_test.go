@@ -46,15 +46,15 @@ func TestUsageTracker_ClassifiesPages(t *testing.T) {
 		}
 	}
 	bitmap := [][]byte{newBitmapPage(10, 5, 20, 21, 22, 23, 24, 25, 26, 27)}
-	leaf := func(no page.No, tx uint64) []byte { return newPage(no, page.Leaf, tx, 0) }
+	leafPage := func(no page.No, tx uint64) []byte { return newPage(no, page.Leaf, tx, 0) }
 	wantUsage("before the first page", "unused", nil, 1, nil)
-	wantUsage("allocated", "in use", bitmap, 5, leaf(5, 3))
-	wantUsage("free", "unused", bitmap, 6, leaf(6, 3))
-	wantUsage("free as of an older bitmap", "unknown", bitmap, 6, leaf(6, 11))
+	wantUsage("allocated", "in use", bitmap, 5, leafPage(5, 3))
+	wantUsage("free", "unused", bitmap, 6, leafPage(6, 3))
+	wantUsage("free as of an older bitmap", "unknown", bitmap, 6, leafPage(6, 11))
 	wantUsage("free, damaged", "unused", bitmap, 6, nil)
 	wantUsage("allocated, damaged", "in use", bitmap, 5, nil)
-	wantUsage("no bitmap", "unknown", nil, 5, leaf(5, 3))
-	wantUsage("in the next span, whose bitmap is lost", "unknown", bitmap, 70_000, leaf(70_000, 3))
+	wantUsage("no bitmap", "unknown", nil, 5, leafPage(5, 3))
+	wantUsage("in the next span, whose bitmap is lost", "unknown", bitmap, 70_000, leafPage(70_000, 3))
 
 	section := append(bitmap, newSectionHeader(20, 8, 3)) // pages 21 to 23 are initialized, 24 to 27 are not
 	data := func(no page.No, tx uint64, owner page.No) []byte { return newPage(no, page.SectionData, tx, owner) }
@@ -63,7 +63,7 @@ func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	wantUsage("not initialized according to an older header", "in use", section, 24, data(24, 9, 20))
 	wantUsage("left over from an earlier section", "unused", section, 22, data(22, 5, 17))
 	wantUsage("owned by a section newer than the header", "in use", section, 22, data(22, 9, 17))
-	wantUsage("not a data page", "unused", section, 22, leaf(22, 5))
+	wantUsage("not a data page", "unused", section, 22, leafPage(22, 5))
 	wantUsage("initialized, damaged", "in use", section, 22, nil)
 	wantUsage("not initialized, damaged", "unused", section, 25, nil)
 	wantUsage("after the end of the section", "unused", section, 28, data(28, 7, 20))

@@ -216,7 +216,7 @@ type sorter struct {
 	refs        []rowRef
 	inMemoryMax int // maximum number of references in memory
 	temp        tempFile
-	runs        []int // number of references in each sorted run of the file
+	runLengths  []int // number of references in each sorted run of the file
 }
 
 func (s *sorter) add(ref rowRef) error {
@@ -234,14 +234,14 @@ func (s *sorter) spill() error {
 	for i := range s.refs {
 		block = s.refs[i].append(block)
 	}
-	s.runs, s.refs = append(s.runs, len(s.refs)), s.refs[:0]
+	s.runLengths, s.refs = append(s.runLengths, len(s.refs)), s.refs[:0]
 	return s.temp.write(block, s.temp.reserve(len(block)))
 }
 
 // forEach calls fn for all references in sorted order. It may be called repeatedly, but add must
 // not be called afterwards.
 func (s *sorter) forEach(fn func(ref *rowRef) error) error {
-	if len(s.runs) > 0 {
+	if len(s.runLengths) > 0 {
 		return s.merge(fn)
 	}
 	slices.SortFunc(s.refs, compareRefs)
@@ -260,9 +260,9 @@ func (s *sorter) merge(fn func(ref *rowRef) error) error {
 			return err
 		}
 	}
-	heads := make([]*sortedRun, 0, len(s.runs))
+	heads := make([]*sortedRun, 0, len(s.runLengths))
 	off := int64(0)
-	for _, n := range s.runs {
+	for _, n := range s.runLengths {
 		r := &sortedRun{file: &s.temp, off: off, remaining: n}
 		if err := r.next(); err != nil {
 			return err

@@ -71,7 +71,7 @@ func (s *testStore) delete(name string, from, to int) {
 }
 
 // findProblems runs Check, and returns the messages of the errors that it yields.
-func (s *testStore) checkProblems() (all []string) {
+func (s *testStore) findProblems() (all []string) {
 	s.t.Helper()
 	must(s.t, s.env.View(func(tx *storage.ReadTx) error {
 		for err := range s.Check(tx) {
@@ -119,7 +119,7 @@ func TestDelete_StoresDeletedRanges(t *testing.T) {
 	wantCounts(2, 1)
 	s.update(func(tx *storage.WriteTx) error { return s.Drop(tx, []byte("users/1"), s.stamp) })
 	wantCounts(3, 0) // the ranges remain like tombstones, and hr2 gets another one
-	if problems := s.checkProblems(); problems != nil {
+	if problems := s.findProblems(); problems != nil {
 		t.Error(problems)
 	}
 }
@@ -133,11 +133,11 @@ func TestCheck_DetectsInconsistencies(t *testing.T) {
 		t.Helper()
 		s := newTestStore(t)
 		s.append("HR", 0, 1, 2)
-		if problems := s.checkProblems(); problems != nil {
+		if problems := s.findProblems(); problems != nil {
 			t.Fatal(problems)
 		}
 		s.update(damage)
-		if got := strings.Join(s.checkProblems(), "\n"); !strings.Contains(got, want) {
+		if got := strings.Join(s.findProblems(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("Check reported %q, want a problem that contains %q", got, want)
 		}
 	}

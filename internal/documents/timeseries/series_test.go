@@ -145,7 +145,7 @@ func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 	}
 }
 
-func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
+func TestSeries_AppendInOrderWritesOneSegmentPerCall(t *testing.T) {
 	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
 	for i := range 3000 {

@@ -133,9 +133,9 @@ func (v View) Count(from, to Instant) (int, error) {
 // the first batch, which has about the given number of segments. If there are no more segments than
 // that, it returns cutoff. The batch is extended while its segments all start at the same time,
 // which is possible in an incremental series, so that its time range is never empty.
-func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
-	first, n := until, 0
-	for f, err := range v.segments(InstantMin, until-1) {
+func (v View) BatchEnd(cutoff Instant, segments int) (Instant, error) {
+	first, n := cutoff, 0
+	for f, err := range v.segments(InstantMin, cutoff-1) {
 		switch start := f.key.At; {
 		case err != nil:
 			return 0, err
@@ -146,7 +146,7 @@ func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
 		}
 		n++
 	}
-	return until, nil
+	return cutoff, nil
 }
 
 // segments yields the segments that can contain entries between from and to.

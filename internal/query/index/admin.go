@@ -160,11 +160,11 @@ func (s *Set) reset(name string, sideBySide bool) error {
 	x.isReplacement.Store(sideBySide || old.isReplacement.Load())
 	indexes := append([]*Index{x}, list.all...)
 	if sideBySide && !old.isReplacement.Load() {
-		s.publish(indexes)
+		s.publishList(indexes)
 		s.swapReadyReplacementsLocked()
 		return nil
 	}
-	s.publish(slices.DeleteFunc(indexes, func(other *Index) bool { return other == old }))
+	s.publishList(slices.DeleteFunc(indexes, func(other *Index) bool { return other == old }))
 	s.retire(old)
 	return nil
 }

@@ -43,7 +43,7 @@ func newAutoMap(req Requirements) *autoMap {
 		panic("BUG: cannot parse []: " + err.Error())
 	}
 	m := &autoMap{collection: req.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
-	indexByPath := map[string]int{}
+	pathPositions := map[string]int{}
 	for _, f := range req.Fields {
 		if f.Kind == Point || f.Kind == WKT {
 			m.paths = append(m.paths, autoMapPath{
@@ -51,10 +51,10 @@ func newAutoMap(req Requirements) *autoMap {
 			})
 			continue
 		}
-		i, ok := indexByPath[f.Path]
+		i, ok := pathPositions[f.Path]
 		if !ok {
 			i = len(m.paths)
-			indexByPath[f.Path] = i
+			pathPositions[f.Path] = i
 			m.paths = append(m.paths, autoMapPath{
 				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
 			})

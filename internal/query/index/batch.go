@@ -125,7 +125,7 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 	}{
 		{StepRemove, b.processTombstones},
 		{StepRefer, b.findChangedReferences},
-		{StepRefer, b.findChangedValues},
+		{StepRefer, b.findChangedCompareExchange},
 		{StepMap, b.processRemaps},
 		{StepMap, b.mapChangedExtensions},
 		{StepMap, b.mapChangedDocuments},
@@ -204,7 +204,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 				err = b.mapDocument(ctx, d)
 			}
 			if err == nil {
-				err = b.flushChunk()
+				err = b.flushChunkIfFull()
 			}
 			if err != nil {
 				return err

@@ -91,7 +91,7 @@ func (b *batch) withCompareExchange(fn func() error) error {
 // changed, and schedules them to be mapped again. A value has changed if it was created, deleted or
 // written since the last indexed change. If the snapshot's change number is lower than the indexed
 // one, the numbers cannot be compared, and every value counts as changed.
-func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
+func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadTx) error {
 	b.storedExchangeIndex = b.x.storedExchangeIndex
 	snapshot := b.x.mapCtx.exchange
 	if snapshot == nil {

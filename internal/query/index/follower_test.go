@@ -34,7 +34,7 @@ func (d *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 // A batch loads a company for the first time, and the company is deleted before the batch commits.
 // The tombstone must not be purged, or the index would miss the deletion. Followers has to report
 // this although nothing on disk records yet that the index follows Companies.
-func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
+func TestFollowers_PreventTombstonePurgeDuringBatch(t *testing.T) {
 	followerEtag := make(chan int64, 1)
 	var db *testDatabase
 	db = openDatabaseOn(t, memfs.New(), func(o *index.Options) {

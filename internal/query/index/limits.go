@@ -32,9 +32,9 @@ const (
 	// run uses a CPU and a few MiB. dryRunTimeMax limits the time for the maps of a dry run, and
 	// separately for its reduce. dryRunBytesMax limits the returned entries, and separately the
 	// returned reduce results.
-	dryRunsMax     = 2
-	dryRunTimeMax  = 5 * time.Second
-	dryRunBytesMax = 2 << 20
+	inMemoryBuildsMax = 2
+	dryRunTimeMax     = 5 * time.Second
+	dryRunBytesMax    = 2 << 20
 
 	// pointInTimeDurationMax and pointInTimeBytesMax limit the in-memory build of an index for an
 	// older snapshot. They are enough for a typical collection, but not for a very large one.

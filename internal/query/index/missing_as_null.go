@@ -29,15 +29,15 @@ func (d *Definition) boolSetting(name string) (bool, error) {
 	return value, nil
 }
 
-func isEmptyEntry(row entry.Entry) bool { return len(row.Fields) == 0 }
+func isEmptyEntry(e entry.Entry) bool { return len(e.Fields) == 0 }
 
 // nullFillingMap wraps a map and gives each entry all fields of the map, with null for the fields
 // that have no value.
 type nullFillingMap struct {
 	inner
 
-	null jsondoc.Value
-	rows []entry.Entry
+	null    jsondoc.Value
+	entries []entry.Entry
 }
 
 // inner lets nullFillingMap embed an entry.Map under a name that does not clash with its Map
@@ -54,16 +54,16 @@ func newNullFillingMap(m entry.Map) *nullFillingMap {
 
 // Map runs the wrapped map and adds the missing fields.
 func (m *nullFillingMap) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
-	rows, err := m.inner.Map(ctx, item, mapCtx)
-	m.rows = append(m.rows[:0], rows...)
-	for i := range m.rows {
-		row := &m.rows[i]
+	entries, err := m.inner.Map(ctx, item, mapCtx)
+	m.entries = append(m.entries[:0], entries...)
+	for i := range m.entries {
+		e := &m.entries[i]
 		for _, name := range m.Fields() {
-			if !slices.ContainsFunc(row.Fields, func(f entry.Field) bool { return f.Name == name }) {
+			if !slices.ContainsFunc(e.Fields, func(f entry.Field) bool { return f.Name == name }) {
 				// Clip, because the spare capacity of the slice belongs to the next entry.
-				row.Fields = append(slices.Clip(row.Fields), entry.Field{Name: name, Value: m.null})
+				e.Fields = append(slices.Clip(e.Fields), entry.Field{Name: name, Value: m.null})
 			}
 		}
 	}
-	return m.rows, err
+	return m.entries, err
 }

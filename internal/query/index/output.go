@@ -116,7 +116,7 @@ func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	if len(docs) == 0 {
-		return x.removeStaleOutput(ctx)
+		return x.removeLeftoverOutput(ctx)
 	}
 	if err := x.set.opts.OutputWriter.WriteOutput(ctx, docs); err != nil {
 		return false, fmt.Errorf("write documents made of groups: %w", err)
@@ -182,31 +182,31 @@ func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (
 // removeLeftoverOutput deletes one batch of the documents that previous indexes left in this
 // index's output collections and that this index does not produce. Once it finds none, it records
 // outputCleanedKey and does nothing from then on.
-func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
+func (x *Index) removeLeftoverOutput(ctx context.Context) (more bool, err error) {
 	if x.outputCleaned || !x.Built() {
 		return false, nil
 	}
-	var stale []OutputDocument
+	var leftovers []OutputDocument
 	err = x.env.View(func(tx *storage.ReadTx) error {
 		done, err := getMeta(tx, outputCleanedKey)
 		if err != nil || done != nil {
 			return err
 		}
 		outputs, _ := tx.Tree(outputTree)
-		stale, err = x.findStaleOutput(x.program.output, func(id string) (bool, error) {
+		leftovers, err = x.findLeftoverOutput(x.program.output, func(id string) (bool, error) {
 			_, known, err := outputs.Get([]byte(foldName(id)))
 			return known, err
 		})
-		if pattern := x.program.outputRefs; pattern != nil && err == nil && len(stale) == 0 {
-			stale, err = x.findStaleOutput(pattern.collection, func(id string) (bool, error) { return hasOutputRef(tx, id) })
+		if pattern := x.program.outputRefs; pattern != nil && err == nil && len(leftovers) == 0 {
+			leftovers, err = x.findLeftoverOutput(pattern.collection, func(id string) (bool, error) { return hasOutputRef(tx, id) })
 		}
 		return err
 	})
 	if err != nil {
 		return false, err
 	}
-	if len(stale) > 0 {
-		return true, x.set.opts.OutputWriter.WriteOutput(ctx, stale)
+	if len(leftovers) > 0 {
+		return true, x.set.opts.OutputWriter.WriteOutput(ctx, leftovers)
 	}
 	x.outputCleaned = true
 	return false, x.env.Update(func(tx *storage.WriteTx) error { return putMeta(tx, outputCleanedKey, []byte{1}) })
@@ -214,7 +214,7 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 
 // findLeftoverOutput returns deletes for up to outputBatchMax documents in the collection that were
 // written by an index, but for which isOwn reports false.
-func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
+func (x *Index) findLeftoverOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
 	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		for d, err := range x.set.store.InCollection(tx, collection, 0) {
 			if err != nil || len(list) == outputBatchMax {

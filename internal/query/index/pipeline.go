@@ -27,7 +27,7 @@ type pipelinedWriter struct {
 // flushChunkIfFull hands the buffered entries to the writing goroutine if there are enough of them
 // for a chunk. It does nothing for a map-reduce index, which reduces once per batch, or for a
 // low-priority index, which stays on one CPU.
-func (b *batch) flushChunk() (err error) {
+func (b *batch) flushChunkIfFull() (err error) {
 	x, w := b.x, &b.pipeline
 	sink, ok := x.sink.(mapSink)
 	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.opts.BatchBytesMax/chunkBytesPerDocument) ||

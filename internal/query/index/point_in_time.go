@@ -13,9 +13,9 @@ import (
 // reads the documents from documentSource, which may provide an older snapshot. The index has a
 // file system of its own, so the name of its directory is arbitrary. s.mu is acquired because
 // storageOptions uses Options.Rand.
-func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
+func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, error) {
 	private := &Set{opts: s.opts, store: s.store}
-	private.opts.Documents, private.opts.Changes = documents, nil
+	private.opts.Documents, private.opts.Changes = documentSource, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{
 		set: private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
@@ -34,8 +34,8 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 // snapshot, or the index does not catch up in time, the documents are indexed again in memory. If
 // that exceeds its time or size limit, the error is a *PointInTimeError. Compare-exchange values
 // are always the current ones.
-func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (*Snapshot, error) {
-	lastEtag, err := x.set.store.LastEtag(documents)
+func (x *Index) OpenSnapshotAt(ctx context.Context, documentsTx *storage.ReadTx) (*Snapshot, error) {
+	lastEtag, err := x.set.store.LastEtag(documentsTx)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (
 			return snapshot, err
 		}
 	}
-	return x.set.buildPointInTime(ctx, *x.spec.Load(), documents)
+	return x.set.buildPointInTime(ctx, *x.spec.Load(), documentsTx)
 }
 
 // snapshotIfUnchanged is like OpenSnapshot, but returns nil if any source of the index was written
@@ -89,14 +89,14 @@ func (sn *Snapshot) sourcesChangedAfter(lastEtag int64) (changed bool, err error
 
 // buildPointInTime indexes the documents of documentsTx in memory and returns a snapshot of the
 // result. The index is freed when the snapshot is closed.
-func (s *Set) buildPointInTime(ctx context.Context, sp spec, documents *storage.ReadTx) (*Snapshot, error) {
+func (s *Set) buildPointInTime(ctx context.Context, sp spec, documentsTx *storage.ReadTx) (*Snapshot, error) {
 	select {
 	case s.inMemorySlots <- struct{}{}:
 		defer func() { <-s.inMemorySlots }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	x, err := s.openInMemory(sp, fixedDocuments{documents, s.store})
+	x, err := s.openInMemory(sp, fixedDocuments{documentsTx, s.store})
 	if err != nil {
 		return nil, err
 	}

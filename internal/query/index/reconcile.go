@@ -93,7 +93,7 @@ func (s *Set) reconcileLocked() error {
 	for name, sp := range s.desired {
 		kept = s.ensureIndex(kept, name, sp)
 	}
-	s.publish(kept)
+	s.publishList(kept)
 	for _, x := range removed {
 		s.retire(x)
 		s.publishEvent(changes.IndexRemoved, x.listedName())
@@ -293,7 +293,7 @@ func (s *Set) replaceLocked(indexes []*Index, x *Index) []*Index {
 	})
 	x.isReplacement.Store(false)
 	x.wake() // a replacement writes no output documents, so x may have some pending
-	s.publish(indexes)
+	s.publishList(indexes)
 	s.publishEvent(changes.IndexReplaced, x.Name())
 	if old != nil {
 		s.retire(old)

@@ -42,7 +42,7 @@ func (s *Set) reopenDeferredLocked() (stillDeferred bool) {
 		all[i], changed = reopened, true
 	}
 	if changed {
-		s.publish(all)
+		s.publishList(all)
 	}
 	return stillDeferred
 }

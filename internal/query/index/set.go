@@ -122,7 +122,7 @@ func Open(o Options) *Set {
 	o.PointInTimeBytesMax = cmp.Or(o.PointInTimeBytesMax, pointInTimeBytesMax)
 	s := &Set{
 		opts: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1),
-		inMemorySlots: make(chan struct{}, dryRunsMax),
+		inMemorySlots: make(chan struct{}, inMemoryBuildsMax),
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.presence = schema.NewPresence(s.store.Documents(), o.Documents.View)
@@ -203,7 +203,7 @@ func (s *Set) ForCollections(collections []string) (list []*Index) {
 }
 
 // publishList sorts the given indexes, and replaces s.list with a list of them.
-func (s *Set) publish(indexes []*Index) {
+func (s *Set) publishList(indexes []*Index) {
 	l := &indexList{all: indexes, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
 	slices.SortFunc(indexes, func(a, b *Index) int { return strings.Compare(foldName(a.listedName()), foldName(b.listedName())) })
 	for _, x := range indexes {

@@ -96,7 +96,7 @@ func (sn *Snapshot) Close() { sn.tx.Close() }
 
 // IsStale reports whether documentsTx, a snapshot of the database, has changes that the index has
 // not processed. documentsTx must have been opened after the index snapshot.
-func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
+func (sn *Snapshot) IsStale(documentsTx storage.Tx) (bool, error) {
 	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
 	}
@@ -106,23 +106,23 @@ func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 		}
 	}
 	store := sn.index.set.store
-	if last, err := store.LastEtag(documents); err != nil || last <= sn.indexedEtag {
+	if last, err := store.LastEtag(documentsTx); err != nil || last <= sn.indexedEtag {
 		return false, err
 	}
 	for _, s := range sn.index.program.sources {
 		if !sn.progress.follows(s.Collection, false) {
-			if more, err := store.ChangeFeed().HasChangesSince(documents, s.Collection, 0, 0); more || err != nil {
+			if more, err := store.ChangeFeed().HasChangesSince(documentsTx, s.Collection, 0, 0); more || err != nil {
 				return more, err
 			}
 		}
 	}
 	if sn.index.program.kind != entry.Documents {
-		if more, err := sn.index.hasExtensionChangesAfter(documents, sn.progress.extensionEtag); more || err != nil {
+		if more, err := sn.index.hasExtensionChangesAfter(documentsTx, sn.progress.extensionEtag); more || err != nil {
 			return more, err
 		}
 	}
 	for _, c := range sn.progress.cursors {
-		if more, err := store.ChangeFeed().HasChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
+		if more, err := store.ChangeFeed().HasChangesSince(documentsTx, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
 			return more, err
 		}
 	}

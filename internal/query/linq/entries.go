@@ -53,7 +53,7 @@ func (b *entryBuilder) allocFields(n int) []entry.Field {
 // add appends field f with value v to entryFields, the fields of the entry that is being built, and
 // returns the extended slice. A missing value adds no field. A computed value is only queued, and
 // finish assigns it.
-func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
+func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
 		f.Spatial, f.Boost = o.spatial, o.boost
@@ -63,18 +63,18 @@ func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Fi
 	}
 	switch {
 	case v.kind == missing:
-		return row
+		return entryFields
 	case v.json.Kind() != jsondoc.Null || v.kind == null:
 		f.Value = v.json
-		return append(row, f)
+		return append(entryFields, f)
 	}
-	b.pending = append(b.pending, pendingField{len(b.entries), len(row)})
+	b.pending = append(b.pending, pendingField{len(b.entries), len(entryFields)})
 	separator := byte(',')
 	if len(b.computedJSON) == 0 {
 		separator = '['
 	}
 	b.computedJSON = appendJSON(append(b.computedJSON, separator), v)
-	return append(row, f)
+	return append(entryFields, f)
 }
 
 // finish parses the computed values, and assigns them to their fields.
@@ -161,9 +161,9 @@ func (v value) isDynamicField() bool {
 // is being built. v is one such field, or a list of them. Values with the same name are merged into
 // one field. The parameter declared holds the fields that are written out in the map's final
 // "select new { … }".
-func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v value) []entry.Field {
+func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField, v value) []entry.Field {
 	if v.isNull() {
-		return row
+		return entryFields
 	}
 	fields := []value{v}
 	if v.kind == list && (v.parts == nil || v.parts.field == nil) {
@@ -176,7 +176,7 @@ func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v valu
 		}
 		if f.parts == nil || f.parts.field == nil || f.parts.field.name == "" {
 			r.fail(0, "the field _ takes what CreateField makes, found %s", f.kind)
-			return row
+			return entryFields
 		}
 		byName[f.parts.field.name] = append(byName[f.parts.field.name], f)
 	}
@@ -187,18 +187,18 @@ func (r *run) addDynamicFields(row []entry.Field, declared []outputField, v valu
 		name := f.parts.field.name
 		if values := byName[name]; values != nil {
 			delete(byName, name)
-			row = r.addNamedField(row, declared, name, values)
+			entryFields = r.addNamedField(entryFields, declared, name, values)
 		}
 	}
-	return row
+	return entryFields
 }
 
 // addNamedField adds values to the named field in entryFields. If the field is already there, it is
 // overwritten in place. If it is also one of the declared fields, its expression is evaluated
 // again, so that its old value is kept together with the new values.
-func (r *run) addNamedField(row []entry.Field, declared []outputField, name string, values []value) []entry.Field {
+func (r *run) addNamedField(entryFields []entry.Field, declared []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field
-	existing := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })
+	existing := slices.IndexFunc(entryFields, func(f entry.Field) bool { return f.Name == name })
 	if existing >= 0 {
 		if i := slices.IndexFunc(declared, func(o outputField) bool { return o.name == name }); i >= 0 {
 			values = append(values, declared[i].eval(r))
@@ -210,8 +210,8 @@ func (r *run) addNamedField(row []entry.Field, declared []outputField, name stri
 		v.parts.field = options
 	}
 	if existing < 0 {
-		return r.builder.add(row, entry.Field{Name: name}, v)
+		return r.builder.add(entryFields, entry.Field{Name: name}, v)
 	}
-	r.builder.add(row[:existing], entry.Field{Name: name}, v)
-	return row
+	r.builder.add(entryFields[:existing], entry.Field{Name: name}, v)
+	return entryFields
 }

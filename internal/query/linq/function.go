@@ -10,7 +10,7 @@ import (
 // functions are the global functions, which only index definitions have.
 var functions = map[string]builtin{
 	"LoadDocument":             {"vV", func(c call) value { return c.load(c.mapCtx.Load) }},
-	"LoadCompareExchangeValue": {"v", compareExchange},
+	"LoadCompareExchangeValue": {"v", loadCompareExchangeValue},
 
 	"Id":                 {"v", func(c call) value { return c.documentID() }},
 	"MetadataFor":        {"v", metadata},
@@ -62,7 +62,7 @@ func (c call) loadOne(fetch func(id, collection string) (entry.Item, bool, error
 	return documentValue(item)
 }
 
-func compareExchange(c call) value {
+func loadCompareExchangeValue(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}

@@ -184,13 +184,13 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 // emitEntry builds an entry from the current values of the variables.
 func (m *Map) emitEntry(r *run) {
 	builder := &r.builder
-	row := builder.allocFields(len(m.fields))
+	entryFields := builder.allocFields(len(m.fields))
 	var dynamicFields []value
 	for i := range m.fields {
 		f := &m.fields[i]
 		if f.path != nil {
 			if v, ok := f.path.find(r); ok {
-				row = append(row, entry.Field{Name: f.name, Value: v})
+				entryFields = append(entryFields, entry.Field{Name: f.name, Value: v})
 				continue
 			}
 		}
@@ -199,12 +199,12 @@ func (m *Map) emitEntry(r *run) {
 			dynamicFields = append(dynamicFields, v)
 			continue
 		}
-		row = builder.add(row, entry.Field{Name: f.name}, v)
+		entryFields = builder.add(entryFields, entry.Field{Name: f.name}, v)
 	}
 	for _, v := range dynamicFields {
-		row = r.addDynamicFields(row, m.fields, v)
+		entryFields = r.addDynamicFields(entryFields, m.fields, v)
 	}
-	e := entry.Entry{Fields: row}
+	e := entry.Entry{Fields: entryFields}
 	if m.boost != nil {
 		if v := m.boost(r); v.isNumber() {
 			e.Boost = v.float()

@@ -28,9 +28,9 @@ type Reduce struct {
 	fields []outputField
 	emit   func(*run)
 
-	run    run
-	parser jsondoc.Parser
-	text   []byte
+	run        run
+	parser     jsondoc.Parser
+	resultJSON []byte
 }
 
 // CompileReduce compiles a reduce, which is a query or method chain that starts at the name
@@ -202,12 +202,12 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 		g.parts.items, g.parts.rows = red.groupItems(rows), nil
 	}
 	r.vars[red.groupSlot] = g
-	red.text = red.text[:0]
+	red.resultJSON = red.resultJSON[:0]
 	red.after.run(r, red.emit)
 	if r.err != nil {
 		return dst, r.err
 	}
-	out, err := red.parser.Append(dst, red.text)
+	out, err := red.parser.Append(dst, red.resultJSON)
 	if err != nil {
 		return dst, &MapError{Pos: position(r.text, 0), Msg: "the result is not a document: " + err.Error()}
 	}
@@ -252,19 +252,19 @@ func (red *Reduce) groupItems(rows []jsondoc.Value) []value {
 
 // writeResult writes the result row for the current values of the variables.
 func (red *Reduce) writeResult(r *run) {
-	red.text = append(red.text, '{')
+	red.resultJSON = append(red.resultJSON, '{')
 	for i := range red.fields {
 		f := &red.fields[i]
 		v := f.eval(r)
 		if v.kind == missing {
 			continue
 		}
-		if red.text[len(red.text)-1] != '{' {
-			red.text = append(red.text, ',')
+		if red.resultJSON[len(red.resultJSON)-1] != '{' {
+			red.resultJSON = append(red.resultJSON, ',')
 		}
-		red.text = append(jsondoc.AppendString(red.text, f.name), ':')
-		red.text = appendJSON(red.text, v)
+		red.resultJSON = append(jsondoc.AppendString(red.resultJSON, f.name), ':')
+		red.resultJSON = appendJSON(red.resultJSON, v)
 	}
-	red.text = append(red.text, '}')
-	r.checkResultSize(len(red.text))
+	red.resultJSON = append(red.resultJSON, '}')
+	r.checkResultSize(len(red.resultJSON))
 }

@@ -162,12 +162,12 @@ func formatString(c call) value {
 	rest := c.textArg(0)
 	var b strings.Builder
 	for {
-		before, size := cutAtPlaceholder(rest, false)
+		before, offset := cutAtPlaceholder(rest, false)
 		b.WriteString(before)
-		if size == len(rest) {
+		if offset == len(rest) {
 			return c.newString(c.off, b.String())
 		}
-		placeholder, after, ok := strings.Cut(rest[size+1:], "}")
+		placeholder, after, ok := strings.Cut(rest[offset+1:], "}")
 		number, layout, _ := strings.Cut(placeholder, ":")
 		i := parseDigits(number)
 		if !ok || number == "" || i < 0 || i >= len(c.args)-1 {

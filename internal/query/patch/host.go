@@ -73,12 +73,12 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 // observe calls read, which reads a document extension, such as a counter, and returns JSON. It
 // returns that JSON as a script value, and also records it in the plan. The plan stays valid only
 // while read returns the same bytes.
-func (h *host) observe(query func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
-	text, err := query(h.tx, h.store)
+func (h *host) observe(read func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
+	text, err := read(h.tx, h.store)
 	if err != nil {
 		return script.Value{}, err
 	}
-	h.plan.observations = append(h.plan.observations, observation{query, text})
+	h.plan.observations = append(h.plan.observations, observation{read, text})
 	return jsonValue(string(text), nil)
 }
 

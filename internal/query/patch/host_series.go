@@ -131,13 +131,13 @@ func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
 	}
-	query := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
+	read := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
 		if c.name == "timeseries.getStats" {
 			return SeriesStats(tx, store, id, name)
 		}
 		return SeriesEntries(tx, store, id, name, from, to)
 	}
-	return h.observe(query)
+	return h.observe(read)
 }
 
 // SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.

@@ -247,7 +247,7 @@ func (p *Plan) add(w Write) {
 // observation records a read of a document extension, so that IsValid can repeat it and compare the
 // results.
 type observation struct {
-	query  func(tx storage.Tx, store *bundle.Store) ([]byte, error)
+	read   func(tx storage.Tx, store *bundle.Store) ([]byte, error)
 	result []byte
 }
 
@@ -309,7 +309,7 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 		}
 	}
 	for _, o := range p.observations {
-		text, err := o.query(tx, store)
+		text, err := o.read(tx, store)
 		if err != nil || !bytes.Equal(text, o.result) {
 			return false, err
 		}

@@ -70,9 +70,9 @@ func (g *queryGenerator) condition(depth int) string {
 	if depth > 0 {
 		switch rapid.IntRange(0, 9).Draw(g.t, "shape") {
 		case 5, 6:
-			return g.join(depth, " and ")
+			return g.combineConditions(depth, " and ")
 		case 7, 8:
-			return g.join(depth, " or ")
+			return g.combineConditions(depth, " or ")
 		case 9:
 			return "not (" + g.condition(depth-1) + ")"
 		}
@@ -80,7 +80,7 @@ func (g *queryGenerator) condition(depth int) string {
 	return g.predicate()
 }
 
-func (g *queryGenerator) join(depth int, operator string) string {
+func (g *queryGenerator) combineConditions(depth int, operator string) string {
 	terms := make([]string, rapid.IntRange(2, 3).Draw(g.t, "terms"))
 	for i := range terms {
 		terms[i] = "(" + g.condition(depth-1) + ")"

@@ -96,7 +96,7 @@ func parseAndDump(t *testing.T, input string) string {
 	t.Helper()
 	q, err := rql.Parse(input)
 	if err != nil {
-		wantPosition(t, input, err)
+		wantWellFormedError(t, input, err)
 		return "error: " + err.Error() + "\n"
 	}
 	wantRoundTrip(t, q)

@@ -53,7 +53,7 @@ func (e *PositionError) Error() string {
 	message, hint := e.Err.Error(), ""
 	if parts, ok := errors.AsType[interface {
 		error
-		MessageAndHint() (what, instead string)
+		MessageAndHint() (message, hint string)
 	}](e.Err); ok {
 		message, hint = parts.MessageAndHint()
 		message = e.LineColumn() + ": " + message

@@ -23,7 +23,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		q, err := rql.Parse(text)
 		if err != nil {
-			wantPosition(t, text, err)
+			wantWellFormedError(t, text, err)
 			return
 		}
 		wantRoundTrip(t, q)
@@ -50,7 +50,7 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 // wantWellFormedError checks that err is a *rql.SyntaxError or a *rql.LimitError whose position is
 // inside text. A SyntaxError must also have a message, the query text, the kind fault.Invalid, and
 // a line and column that agree with its offset.
-func wantPosition(t testing.TB, text string, err error) {
+func wantWellFormedError(t testing.TB, text string, err error) {
 	t.Helper()
 	var pos rql.Pos
 	var syntax *rql.SyntaxError

@@ -25,7 +25,7 @@ func OptionalChains(source string) []Insertion {
 	c := chainScanner{stack: make([]chain, 1, 8)}
 	for _, t := range javascript.Tokens(source) {
 		c.handleToken(t)
-		c.last = t
+		c.previous = t
 	}
 	c.endChain("")
 	slices.SortFunc(c.insertions, func(a, b Insertion) int { return a.Off - b.Off })
@@ -35,7 +35,7 @@ func OptionalChains(source string) []Insertion {
 // chainScanner finds the access chains in a sequence of tokens. Its stack holds the current chain
 // of the top level, followed by the current chain inside each open bracket.
 type chainScanner struct {
-	last       javascript.Token
+	previous   javascript.Token
 	stack      []chain
 	insertions []Insertion
 }
@@ -88,10 +88,10 @@ func (c *chainScanner) handleToken(t javascript.Token) {
 
 // beginChain starts a new chain at the current token.
 func (c *chainScanner) beginChain() {
-	if c.last.EndsValue { // The previous statement ended without a semicolon.
+	if c.previous.EndsValue { // The previous statement ended without a semicolon.
 		c.endChain("")
 	}
-	if !c.last.EndsValue && (c.last.Text == "new" || c.last.Is("++") || c.last.Is("--")) {
+	if !c.previous.EndsValue && (c.previous.Text == "new" || c.previous.Is("++") || c.previous.Is("--")) {
 		c.top().keepUnchanged = true
 	}
 }
@@ -99,9 +99,9 @@ func (c *chainScanner) beginChain() {
 // handleName handles an identifier: a variable, a member name or a keyword.
 func (c *chainScanner) handleName(t javascript.Token) {
 	switch {
-	case c.last.Is("."):
-		c.top().pending = append(c.top().pending, Insertion{c.last.Off, "?"})
-	case !c.last.Is("?."):
+	case c.previous.Is("."):
+		c.top().pending = append(c.top().pending, Insertion{c.previous.Off, "?"})
+	case !c.previous.Is("?."):
 		c.beginChain()
 		if t.Text == "super" || t.Text == "import" {
 			c.top().keepUnchanged = true
@@ -114,7 +114,7 @@ func (c *chainScanner) handleName(t javascript.Token) {
 func (c *chainScanner) handleTemplate(t javascript.Token) {
 	if t.Text[0] == '}' {
 		c.closeBracket()
-	} else if c.last.EndsValue { // a tagged template
+	} else if c.previous.EndsValue { // a tagged template
 		c.top().keepUnchanged = true
 	} else {
 		c.beginChain()
@@ -130,7 +130,7 @@ func (c *chainScanner) handlePunctuator(t javascript.Token) {
 	switch t.Text {
 	case "(", "[", "{":
 		switch {
-		case !c.last.EndsValue || t.Text == "{":
+		case !c.previous.EndsValue || t.Text == "{":
 			c.beginChain()
 		case t.Text == "[":
 			c.top().pending = append(c.top().pending, Insertion{t.Off, "?."})
@@ -142,7 +142,7 @@ func (c *chainScanner) handlePunctuator(t javascript.Token) {
 			c.endChain("") // This is far more often the end of a block than an object literal with a member access.
 		}
 	case ".", "?.":
-		if c.last.Text == "new" { // new.target
+		if c.previous.Text == "new" { // new.target
 			c.top().keepUnchanged = true
 		}
 	case "++", "--":

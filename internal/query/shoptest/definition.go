@@ -201,14 +201,14 @@ func (d *Definition) writeJavaScript() {
 			", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), " +
 			"Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
 	}
-	row := "({ " + strings.Join(fields, ", ") + " })"
+	entry := "({ " + strings.Join(fields, ", ") + " })"
 	if d.fanOut {
-		row = "(o.Lines || []).map(l => " + row + ")"
+		entry = "(o.Lines || []).map(l => " + entry + ")"
 	}
 	if d.filtered {
-		row = "{ if (!(o.Size > 0)) return null; return " + row + "; }"
+		entry = "{ if (!(o.Size > 0)) return null; return " + entry + "; }"
 	}
-	d.Maps = []string{"map('Orders', o => " + row + ")"}
+	d.Maps = []string{"map('Orders', o => " + entry + ")"}
 	if d.multiMap {
 		d.Maps = append(d.Maps, "map('Companies', c => ({ "+strings.Join(companyFields, ", ")+" }))")
 	}
@@ -219,10 +219,10 @@ func (d *Definition) writeJavaScript() {
 func (s *Shop) indexEntries(d *Definition) []document {
 	var entries []document
 	add := func(doc document, line any) {
-		row := object{}
+		entry := object{}
 		for _, item := range d.indexFields {
 			if v, ok := item.value(s, doc, line); ok {
-				row[item.name] = v
+				entry[item.name] = v
 			}
 		}
 		if d.keyCount > 0 {
@@ -231,9 +231,9 @@ func (s *Shop) indexEntries(d *Definition) []document {
 				n := line.(object)["N"]
 				amount = floor(times(numberOrZero(n), big.NewRat(2, 1)))
 			}
-			row["Sum"] = toJSONNumber(amount)
+			entry["Sum"] = toJSONNumber(amount)
 		}
-		entries = append(entries, document{id: doc.id, body: row})
+		entries = append(entries, document{id: doc.id, body: entry})
 	}
 	for _, doc := range s.orders() {
 		if n := toRat(doc.body["Size"]); d.filtered && (n == nil || n.Sign() <= 0) {
@@ -255,7 +255,7 @@ func (s *Shop) indexEntries(d *Definition) []document {
 		return reduce(entries, d.indexFields[:d.keyCount])
 	}
 	// An entry without fields is not indexed.
-	return slices.DeleteFunc(entries, func(row document) bool { return len(row.body) == 0 })
+	return slices.DeleteFunc(entries, func(entry document) bool { return len(entry.body) == 0 })
 }
 
 func floor(r *big.Rat) *big.Rat {
@@ -267,40 +267,40 @@ func floor(r *big.Rat) *big.Rat {
 // companyEntries returns the entries that the second map of d yields, one for each company.
 func (s *Shop) companyEntries(d *Definition) (entries []document) {
 	for _, c := range s.collection("companies/") {
-		row := object{}
+		entry := object{}
 		for _, item := range d.indexFields {
 			if item.companyField == "id" {
-				row[item.name] = c.id
+				entry[item.name] = c.id
 			} else if v, ok := c.body[item.companyField]; ok {
-				row[item.name] = v
+				entry[item.name] = v
 			}
 		}
 		if d.keyCount > 0 {
-			row["Sum"] = toJSONNumber(big.NewRat(5, 1))
+			entry["Sum"] = toJSONNumber(big.NewRat(5, 1))
 		}
-		entries = append(entries, document{id: c.id, body: row})
+		entries = append(entries, document{id: c.id, body: entry})
 	}
 	return entries
 }
 
 // reduce combines the entries that have the same keys into one result each.
-func reduce(rows []document, keys []indexField) (results []document) {
+func reduce(entries []document, keys []indexField) (results []document) {
 	indexOf := map[string]int{}
-	for _, row := range rows {
+	for _, entry := range entries {
 		result := object{}
 		for _, k := range keys {
-			result[k.name] = row.body[k.name] // A missing key is null.
+			result[k.name] = entry.body[k.name] // A missing key is null.
 		}
-		name := canonicalText(result)
-		i, ok := indexOf[name]
+		keyText := canonicalText(result)
+		i, ok := indexOf[keyText]
 		if !ok {
 			i = len(results)
-			indexOf[name] = i
-			result["Count"], result["Sum"], result["Most"] = toJSONNumber(new(big.Rat)), toJSONNumber(new(big.Rat)), row.body["Sum"]
+			indexOf[keyText] = i
+			result["Count"], result["Sum"], result["Most"] = toJSONNumber(new(big.Rat)), toJSONNumber(new(big.Rat)), entry.body["Sum"]
 			results = append(results, document{body: result})
 		}
 		group := results[i].body
-		n := toRat(row.body["Sum"])
+		n := toRat(entry.body["Sum"])
 		group["Count"] = toJSONNumber(new(big.Rat).Add(toRat(group["Count"]), big.NewRat(1, 1)))
 		group["Sum"] = toJSONNumber(new(big.Rat).Add(toRat(group["Sum"]), n))
 		if n.Cmp(toRat(group["Most"])) > 0 {
@@ -356,14 +356,14 @@ func (d *Definition) numericFields() (names []string) {
 // KeepDuplicates is set. For such a deduplicated query, no page and no stored fields are drawn.
 func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 	d := s.pickDefinition(t)
-	rows, fields := s.indexEntries(d), d.fields()
-	text, matches := "from index '"+d.Name+"' as o", rows
+	entries, fields := s.indexEntries(d), d.fields()
+	text, matches := "from index '"+d.Name+"' as o", entries
 	if oneIn(t, 3, "where") {
 		c := drawCondition(t, fields, 2)
 		if d.fanOut && d.keyCount == 0 && oneIn(t, 3, "intersect") {
-			c = intersection(rows, c, drawCondition(t, fields, 1))
+			c = intersection(entries, c, drawCondition(t, fields, 1))
 		}
-		matches = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.matches(d) })
+		matches = slices.DeleteFunc(slices.Clone(entries), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
 	var orderings []ordering[document]
@@ -403,12 +403,12 @@ func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 
 // storedValues returns the stored values of an entry for the given columns. A value that the entry
 // lacks is taken from the document.
-func (s *Shop) storedValues(r document, columns []string) object {
+func (s *Shop) storedValues(entry document, columns []string) object {
 	values := object{}
 	for _, name := range columns {
-		v, ok := r.body[name]
+		v, ok := entry.body[name]
 		if !ok {
-			v = s.docs[r.id].body[name]
+			v = s.docs[entry.id].body[name]
 		}
 		values[name] = v
 	}
@@ -428,9 +428,9 @@ func firstPerDocument(rows []row) []row {
 
 // intersection returns the condition intersect(a, b). It matches all entries of the documents that
 // have one entry matching a and one matching b.
-func intersection(rows []document, a, b condition[document]) condition[document] {
+func intersection(entries []document, a, b condition[document]) condition[document] {
 	hasMatchingEntry := func(id string, c condition[document]) bool {
-		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.matches(d) })
+		return slices.ContainsFunc(entries, func(d document) bool { return d.id == id && c.matches(d) })
 	}
 	return condition[document]{
 		"intersect(" + a.text + ", " + b.text + ")",

@@ -16,14 +16,14 @@ import (
 // bucket is one value or range of a facet, with the documents or index entries that fall into it.
 type bucket struct {
 	text string
-	rows []document
+	docs []document
 }
 
 // facetSource is the input of a facet query: documents or index entries, whose fields have the
 // alias o.
 type facetSource struct {
 	from          string
-	rows          []document
+	docs          []document
 	fields        []field[document]
 	numericFields []string // fields that can be aggregated and divided into ranges
 }
@@ -36,7 +36,7 @@ func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 		d := s.pickDefinition(t)
 		source = facetSource{"from index '" + d.Name + "' as o", s.indexEntries(d), d.fields(), d.numericFields()}
 	}
-	text, matches := source.from, source.rows
+	text, matches := source.from, source.docs
 	if oneIn(t, 3, "where") {
 		c := drawCondition(t, source.fields, 1)
 		matches = slices.DeleteFunc(slices.Clone(matches), func(d document) bool { return !c.matches(d) })
@@ -112,7 +112,7 @@ func rangeBuckets(matches []document, path string) []bucket {
 			anyNumber(d, func(n *big.Rat) bool { return n.Cmp(low) >= 0 && n.Cmp(seven) <= 0 }),
 		} {
 			if inRange {
-				ranges[i].rows = append(ranges[i].rows, d)
+				ranges[i].docs = append(ranges[i].docs, d)
 			}
 		}
 	}
@@ -141,8 +141,8 @@ func termBuckets(matches []document, f field[document]) []bucket {
 		}
 	}
 	var buckets []bucket
-	for text, rows := range byTerm {
-		buckets = append(buckets, bucket{text, rows})
+	for text, docs := range byTerm {
+		buckets = append(buckets, bucket{text, docs})
 	}
 	slices.SortFunc(buckets, func(a, b bucket) int { return strings.Compare(a.text, b.text) })
 	return buckets
@@ -152,7 +152,7 @@ func termBuckets(matches []document, f field[document]) []bucket {
 // the options in the query parameter named optionsParam (see drawFacetQuery), if any. For each
 // bucket, it computes the aggregations of each of aggregatedFields.
 func facetResult(name string, buckets []bucket, aggregatedFields []string, optionsParam string) object {
-	byCount := func(a, b bucket) int { return cmp.Compare(len(a.rows), len(b.rows)) }
+	byCount := func(a, b bucket) int { return cmp.Compare(len(a.docs), len(b.docs)) }
 	var rest []bucket
 	switch optionsParam {
 	case "desc":
@@ -167,19 +167,19 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 	}
 	values, remaining, hits := []any{}, []any{}, 0
 	for _, b := range buckets {
-		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.rows)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
+		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.docs)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
 		if len(aggregatedFields) == 0 {
 			values = append(values, base)
 		}
 		for _, path := range aggregatedFields {
 			v := maps.Clone(base)
-			aggregate(v, b.rows, path)
+			aggregate(v, b.docs, path)
 			values = append(values, v)
 		}
 	}
 	for _, b := range rest {
 		remaining = append(remaining, b.text)
-		hits += len(b.rows)
+		hits += len(b.docs)
 	}
 	return object{
 		"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": jsonInt(len(rest)),
@@ -189,10 +189,10 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 
 // aggregate sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the numbers
 // that docs have at path.
-func aggregate(v object, rows []document, path string) {
+func aggregate(v object, docs []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)
-	for _, d := range rows {
+	for _, d := range docs {
 		for _, x := range valuesAt(d.body, path) {
 			if n := toRat(x); n != nil {
 				values = append(values, n)

@@ -72,38 +72,38 @@ func standardToken(text []byte, from int) token {
 }
 
 // longestToken returns the longest token that begins with firstRun.
-func longestToken(text []byte, first run) token {
-	longest := token{start: first.start, end: first.end}
-	if first.end == len(text) || !isJoiner(text[first.end]) {
+func longestToken(text []byte, firstRun run) token {
+	longest := token{start: firstRun.start, end: firstRun.end}
+	if firstRun.end == len(text) || !isJoiner(text[firstRun.end]) {
 		return longest
 	}
-	window := text[:lookaheadEnd(text, first)]
+	window := text[:lookaheadEnd(text, firstRun)]
 	consider := func(end int, f tokenForm) {
 		if end > longest.end {
 			longest.end, longest.form = end, f
 		}
 	}
-	consider(matchApostrophes(window, first), apostropheForm)
-	consider(matchAcronym(window, first), acronymForm)
-	consider(matchCompany(window, first), plainForm)
-	consider(matchEmail(window, first), plainForm)
-	consider(matchHost(window, first), plainForm)
-	consider(matchSerial(window, first), plainForm)
+	consider(matchApostrophes(window, firstRun), apostropheForm)
+	consider(matchAcronym(window, firstRun), acronymForm)
+	consider(matchCompany(window, firstRun), plainForm)
+	consider(matchEmail(window, firstRun), plainForm)
+	consider(matchHost(window, firstRun), plainForm)
+	consider(matchSerial(window, firstRun), plainForm)
 	return longest
 }
 
 // lookaheadEnd returns the offset up to which the rules may scan for a token that begins with
 // firstRun: the end of the last run that fits in TermBytesMax. Without this limit, a text such as
 // a-a-a-… would be scanned to its end from every a.
-func lookaheadEnd(text []byte, first run) int {
-	end := first.start + TermBytesMax
+func lookaheadEnd(text []byte, firstRun run) int {
+	end := firstRun.start + TermBytesMax
 	if end >= len(text) {
 		return len(text)
 	}
-	for end > first.end && !isJoiner(text[end-1]) {
+	for end > firstRun.end && !isJoiner(text[end-1]) {
 		end--
 	}
-	return max(end, first.end)
+	return max(end, firstRun.end)
 }
 
 // isJoiner reports whether b can join two runs of a token. 0xE2 is the first byte of the

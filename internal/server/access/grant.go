@@ -115,8 +115,8 @@ func (g Grant) Level(database string) Level {
 // MayManage reports whether g may create, change or delete a credential whose grant is target. That
 // requires at least Operate, and a clearance no lower than target.Clearance, which prevents
 // privilege escalation.
-func (g Grant) MayManage(other Grant) bool {
-	return g.May(max(Operate, other.Clearance.permission()), "")
+func (g Grant) MayManage(target Grant) bool {
+	return g.May(max(Operate, target.Clearance.permission()), "")
 }
 
 // Validate returns a fault.Invalid error if the clearance of g is Unauthenticated or unknown, or if

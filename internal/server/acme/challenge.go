@@ -35,10 +35,10 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 			slices.ContainsFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Status == protocol.StatusProcessing }) {
 			continue
 		}
-		c, unsolved := a.chooseChallenge(ctx, authz)
+		c, unsolvedText := a.chooseChallenge(ctx, authz)
 		switch {
-		case unsolved != "":
-			unsolvedNames = append(unsolvedNames, unsolved)
+		case unsolvedText != "":
+			unsolvedNames = append(unsolvedNames, unsolvedText)
 		case c.Type == challengeDNS:
 			records = append(records, txtRecord{c.DNS01TXTRecordName(), c.DNS01KeyAuthorization()})
 		}
@@ -71,7 +71,7 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 //
 // If the client can solve none, unsolvedText is text for an error message: the domain name and, if
 // the CA offers dns-persist-01, the record that would satisfy it.
-func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
+func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolvedText string) {
 	selectIfOffered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
 		if i >= 0 {
@@ -79,19 +79,19 @@ func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorizat
 		}
 		return i >= 0
 	}
-	unsolved = authz.IdentifierValue()
+	unsolvedText = authz.IdentifierValue()
 	if selectIfOffered(challengeDNSPersist) && len(c.IssuerDomainNames) > 0 {
 		persistent := persistentRecord{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.opts.Now()}
 		name := "_validation-persist." + authz.Identifier.Value
 		if a.resolverMissingRecord(ctx, name, persistent.accepts) == "" {
 			return c, ""
 		}
-		unsolved += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, persistent.text())
+		unsolvedText += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, persistent.text())
 	}
 	if a.opts.Hook.Path != "" && selectIfOffered(challengeDNS) || a.opts.HTTPAddress != "" && selectIfOffered(challengeHTTP) {
 		return c, ""
 	}
-	return c, unsolved
+	return c, unsolvedText
 }
 
 // setRecords creates the TXT records through the hook, and waits until all resolvers return them.

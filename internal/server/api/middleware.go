@@ -41,7 +41,7 @@ func (h *Handler) awaitRaftIndex(r *web.Request) (index uint64, err error) {
 	if index, err = strconv.ParseUint(web.Unquote(text), 10, 64); err != nil {
 		return 0, &web.InvalidError{What: "header Known-Raft-Index", Value: text, Want: "an integer"}
 	}
-	return index, h.env.WaitIndex(r, index)
+	return index, h.env.WaitRaftIndex(r, index)
 }
 
 // diskHeader is set on every response while the disk is stalled, so that clients can distinguish a

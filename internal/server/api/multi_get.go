@@ -43,9 +43,9 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 	}
 	var indexes executor.IndexSnapshotSet
 	defer indexes.Close()
-	snapshots := make([]*executor.IndexSnapshot, requests.Len())
-	for i := range snapshots {
-		snapshots[i] = h.openIndex(r, &indexes, requests.At(i))
+	indexSnapshots := make([]*executor.IndexSnapshot, requests.Len())
+	for i := range indexSnapshots {
+		indexSnapshots[i] = h.openIndex(r, &indexes, requests.At(i))
 	}
 	ids := clusterWideIDs(r, requests)
 	return docapi.ViewWithGuards(h.env, r, ids, len(ids) > 0, func(tx *storage.ReadTx, _ *docapi.LoadGuards) error {
@@ -55,7 +55,7 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			if i > 0 {
 				r.Str(`,`)
 			}
-			if err := h.appendInnerResponse(r, requests.At(i), snapshots[i]); err != nil {
+			if err := h.appendInnerResponse(r, requests.At(i), indexSnapshots[i]); err != nil {
 				return err
 			}
 			// The inner response has been copied, so unpin the pages that its request has read. The
@@ -73,7 +73,7 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 // only asks for an explanation of its query, or needs no index. It also returns nil if the outer
 // request names a snapshot that the client opened earlier. Errors are ignored here; they are
 // reported when the inner request runs.
-func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, entry jsondoc.Value) (snapshot *executor.IndexSnapshot) {
+func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, entry jsondoc.Value) (indexSnapshot *executor.IndexSnapshot) {
 	inner, err := newInnerRequest(outer, entry, &web.Response{})
 	rt, dbName, _ := h.router.Find(inner.Method, inner.Path)
 	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase ||
@@ -92,21 +92,21 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotS
 		}
 		q, err := queryapi.PlanQuery(h.env, r, in)
 		if err == nil {
-			snapshot = indexes.Open(r.HTTP.Context(), q)
+			indexSnapshot = indexes.Open(r.HTTP.Context(), q)
 		}
 		return err
 	})
-	return snapshot
+	return indexSnapshot
 }
 
 // appendInnerResponse runs the inner request that entry describes, and appends its response to the
 // outer response. indexSnapshot is the result of openIndex for that request, and may be nil.
-func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, snapshot *executor.IndexSnapshot) error {
+func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, indexSnapshot *executor.IndexSnapshot) error {
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf}
 	defer func() { web.PutBuffer(buf, resp.Buf) }()
 	inner, err := newInnerRequest(outer, entry, &resp)
-	inner.QueryIndex = snapshot
+	inner.QueryIndex = indexSnapshot
 	if err == nil {
 		err = web.CallWithRecover(inner, h.serveInner)
 	}

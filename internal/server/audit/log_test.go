@@ -89,7 +89,7 @@ func (f *fixture) maintain() {
 
 // checkProblems verifies the log, and fails the test unless some problem contains substring. An
 // empty substring means that there must be no problems.
-func (f *fixture) wantProblem(substring string) audit.Report {
+func (f *fixture) checkProblems(substring string) audit.Report {
 	f.t.Helper()
 	r, err := f.Verify(f.t.Context())
 	f.must(err)
@@ -139,7 +139,7 @@ func TestLog_ListPagesAndShowsEachActionOnce(t *testing.T) {
 	if want := []string{"7 act 3 Succeeded", "5 act 2 Started", "4 act 1 Succeeded", "2 act 0 Succeeded"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	fx.wantProblem("")
+	fx.checkProblems("")
 }
 
 func TestLog_SanitizesArbitraryText(t *testing.T) {
@@ -149,7 +149,7 @@ func TestLog_SanitizesArbitraryText(t *testing.T) {
 		fx.Record(audit.Entry{Caller: text, Credential: text, Via: text, From: text, Action: text, Target: text, Reason: text, Outcome: audit.Failed})
 	}
 	data, err := vfs.ReadFile(fx.disk, fx.files()[0])
-	if fx.must(err); fx.wantProblem("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
+	if fx.must(err); fx.checkProblems("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
 		t.Errorf("file = %.2000s, want 4 entries without escape characters or the key", data)
 	}
 }
@@ -163,8 +163,8 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 		writers.Go(func() { fx.recordEntries(50) })
 	}
 	fx.maintain()
-	fx.wantProblem("")
-	if writers.Wait(); fx.wantProblem("").Entries != 200 {
+	fx.checkProblems("")
+	if writers.Wait(); fx.checkProblems("").Entries != 200 {
 		t.Error("the log does not have the 200 entries that were recorded")
 	}
 	if _, err := audit.Open(fx.options()); err == nil {
@@ -196,9 +196,9 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 		}
 		return confirmed
 	}
-	reference := memfs.New(memfs.Record())
-	run(&fixture{t: t, disk: reference, now: time.Unix(1e9, 0)})
-	for i := range reference.OpCount() {
+	uninterrupted := memfs.New(memfs.Record())
+	run(&fixture{t: t, disk: uninterrupted, now: time.Unix(1e9, 0)})
+	for i := range uninterrupted.OpCount() {
 		disk := memfs.New(memfs.DieAtOp(i))
 		crashed := fixture{t: t, disk: disk, now: time.Unix(1e9, 0)}
 		confirmed := run(&crashed)
@@ -211,7 +211,7 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 				t.Errorf("the next entry has number %d, want more than the %d confirmed entries", got, confirmed)
 			}
 			fx.maintain()
-			if fx.wantProblem(""); t.Failed() {
+			if fx.checkProblems(""); t.Failed() {
 				t.Fatalf("failed after a power cut at operation %d in mode %v", i, mode)
 			}
 		}
@@ -225,7 +225,7 @@ func TestLog_LosesNothingToOneFailedDiskOperation(t *testing.T) {
 		disk.Fail(errorfs.Nth(i, &errorfs.PartialError{Bytes: 10, Err: vfs.ErrNoSpace}))
 		fx.recordEntries(4)
 		disk.Fail(nil)
-		if fx.maintain(); fx.wantProblem("").Entries != 4 {
+		if fx.maintain(); fx.checkProblems("").Entries != 4 {
 			t.Errorf("after an injected failure of disk operation %d, the log does not have the 4 entries that were recorded", i)
 		}
 	}
@@ -253,11 +253,11 @@ func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 	}
 	start, err := fx.Begin(audit.Entry{Action: "delete"}, true)
 	fx.must(err)
-	fx.wantProblem("waiting in memory")
+	fx.checkProblems("waiting in memory")
 
 	disk.Fail(nil)
 	fx.maintain()
-	fx.wantProblem("entries were lost")
+	fx.checkProblems("entries were lost")
 	if got := fx.list(start+1, 1)[0]; got.Action != "delete" {
 		t.Errorf("entry %d = %+v, want the critical delete action", start, got)
 	}
@@ -279,7 +279,7 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	}
 	fx.clusterErr = nil
 	fx.maintain()
-	if fx.wantProblem(""); fx.anchor.First != 3 || fx.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(fx.files()[0], "003-") {
+	if fx.checkProblems(""); fx.anchor.First != 3 || fx.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(fx.files()[0], "003-") {
 		t.Errorf("after retention by age: anchor = %+v, files = %v; want entries 1 and 2 deleted", fx.anchor, fx.files())
 	}
 	version := fx.version
@@ -291,7 +291,7 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	fx.reopen()
 	fx.recordEntries(500)
 	fx.maintain()
-	if r := fx.wantProblem(""); r.Entries < 20 || r.Entries > 50 {
+	if r := fx.checkProblems(""); r.Entries < 20 || r.Entries > 50 {
 		t.Errorf("after retention by size: %d entries are left, want 20 to 50", r.Entries)
 	}
 }

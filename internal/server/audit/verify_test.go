@@ -51,9 +51,9 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, restart := range []bool{false, true} {
 				fx := threeDayLog(t, "ann")
-				fx.wantProblem("")
+				fx.checkProblems("")
 				damage(fx)
-				fx.wantProblem(want)
+				fx.checkProblems(want)
 				if r, err := audit.Verify(t.Context(), fx.disk, "audit", audit.Anchor{}); err != nil || len(r.Problems) > 0 != detectedWithoutAnchor {
 					t.Errorf("Verify without an anchor = %v, %v; want problems only if the damage breaks the chain", r.Problems, err)
 				}
@@ -65,7 +65,7 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 					fx.recordEntries(12)
 					fx.maintain()
 				}
-				if fx.wantProblem("entr"); fx.anchor.Number < 24 {
+				if fx.checkProblems("entr"); fx.anchor.Number < 24 {
 					t.Errorf("anchor = %+v, want Number at least 24, because 24 entries were recorded after the damage", fx.anchor)
 				}
 			}

@@ -90,7 +90,7 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 		TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
 	}
 	if len(r.exports) == 0 {
-		begin.Backup = string(r.path.Last().ID)
+		begin.Backup = string(r.restorePath.Last().ID)
 	}
 	_, err := s.node.Propose(ctx, "", begin)
 	var id operation.ID
@@ -119,9 +119,9 @@ type restoration struct {
 	// report publishes the progress of the operation.
 	report func(any)
 
-	backup  *restore.Location
-	path    plan.RestorePath // the backups to restore; empty if there are exports
-	exports []restore.Export // dump files without a manifest
+	backup      *restore.Location
+	restorePath plan.RestorePath // the backups to restore; empty if there are exports
+	exports     []restore.Export // dump files without a manifest
 
 	encrypted bool
 	// key is the key of the new database; it is nil if the database gets a random key or is not
@@ -230,7 +230,7 @@ func (r *restoration) finalResult() RestoreResult {
 	result.Transaction = origin.Transaction
 	result.Time = origin.Time
 	result.TasksOff, result.Notes = append([]string{}, result.TasksOff...), append([]string{}, result.Notes...)
-	point := plan.Point{Timeline: origin.Timeline, Tx: r.path.Point.Tx, Time: origin.Time, FileName: result.LastFileName}
+	point := plan.Point{Timeline: origin.Timeline, Tx: r.restorePath.Point.Tx, Time: origin.Time, FileName: result.LastFileName}
 	result.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name,
 		point, cmp.Or(origin.Database, "unknown"))
 	return result

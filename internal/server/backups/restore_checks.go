@@ -88,32 +88,32 @@ func (r *restoration) findRestorePoint(ctx context.Context) (err error) {
 	if r.exports, err = r.backup.FindExports(); err != nil || len(r.exports) > 0 {
 		return err
 	}
-	if r.path, err = r.backup.Find(); err != nil {
+	if r.restorePath, err = r.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", r.backup.Target.Location(), err)
 	}
-	r.addNotes(r.path.Notes...)
-	if last := r.path.Last(); r.request.BackupEncryptionSettings.Key != "" && !last.Encrypted && !last.DatabaseEncrypted {
+	r.addNotes(r.restorePath.Notes...)
+	if last := r.restorePath.Last(); r.request.BackupEncryptionSettings.Key != "" && !last.Encrypted && !last.DatabaseEncrypted {
 		r.addNotes("A key was given for the backup, but the backup is not encrypted.")
 	}
 	if r.request.SkipIndexes {
-		r.path.Indexes = nil
+		r.restorePath.Indexes = nil
 	}
-	return restore.CheckFormat(r.path)
+	return restore.CheckFormat(r.restorePath)
 }
 
 // isSnapshot reports whether the restore copies the pages of a snapshot backup, rather than
 // importing dump files.
 func (r *restoration) isSnapshot() bool {
-	return len(r.exports) == 0 && r.path.Last().Kind == archive.Snapshot
+	return len(r.exports) == 0 && r.restorePath.Last().Kind == archive.Snapshot
 }
 
 // chooseKeys decides whether the new database is encrypted, and with which key. Data that was
 // encrypted is never written in plaintext unless the request sets Encrypted to false.
 func (r *restoration) chooseKeys(ctx context.Context) error {
-	wasEncrypted := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
-	if r.isSnapshot() && r.path.Documents.Identity.Encrypted {
+	wasEncrypted := len(r.exports) == 0 && r.restorePath.Last().DatabaseEncrypted
+	if r.isSnapshot() && r.restorePath.Documents.Identity.Encrypted {
 		wasEncrypted, r.sourceKey = true, new([archive.KeyBytes]byte)
-		if err := r.backup.DatabaseKey(r.path, r.sourceKey); err != nil {
+		if err := r.backup.DatabaseKey(r.restorePath, r.sourceKey); err != nil {
 			return err
 		}
 	}
@@ -161,10 +161,10 @@ func (r *restoration) checkDiskSpace(context.Context) error {
 		}
 	}
 	if r.isSnapshot() && r.needsConversion() {
-		r.path.Indexes = nil // the indexes are rebuilt after a conversion
-		needed += r.path.Documents.DataBytes
+		r.restorePath.Indexes = nil // the indexes are rebuilt after a conversion
+		needed += r.restorePath.Documents.DataBytes
 	}
-	needed += restore.RequiredBytes(r.path)
+	needed += restore.RequiredBytes(r.restorePath)
 	if free, known := vfs.FreeBytes(r.service.fs, r.service.databasesDir); known && free < needed {
 		return &storage.DiskFullError{Err: fmt.Errorf(
 			"restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20,

@@ -76,7 +76,7 @@ func (req *DocumentsRequest) check() error {
 type documentsSource struct {
 	*DocumentsRequest
 	backup      *restore.Location
-	path        plan.RestorePath
+	restorePath plan.RestorePath
 	pagesKey    *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
 	destination *database.DB
 }
@@ -106,17 +106,17 @@ func (s *Service) openDocumentsSource(ctx context.Context, req *DocumentsRequest
 // findRestorePoint sets d.restorePath and, for an encrypted snapshot backup, d.pagesKey. It refuses
 // to restore the documents of an encrypted database into an unencrypted database.
 func (d *documentsSource) findRestorePoint() (err error) {
-	if d.path, err = d.backup.Find(); err != nil {
+	if d.restorePath, err = d.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", d.backup.Target.Location(), err)
 	}
-	last, pagesEncrypted := d.path.Last(), d.path.Documents.Identity.Encrypted
+	last, pagesEncrypted := d.restorePath.Last(), d.restorePath.Documents.Identity.Encrypted
 	if (last.DatabaseEncrypted || pagesEncrypted) && !d.Preview && !d.destination.Env().Identity().Encrypted {
 		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored in clear. Name an encrypted database, "+
 			"or restore the whole backup with Encrypted set to false", last.Database, d.destination.Name())
 	}
 	if pagesEncrypted {
 		d.pagesKey = new([archive.KeyBytes]byte)
-		return d.backup.DatabaseKey(d.path, d.pagesKey)
+		return d.backup.DatabaseKey(d.restorePath, d.pagesKey)
 	}
 	return nil
 }
@@ -130,15 +130,15 @@ func (d *documentsSource) close() {
 
 // withDocuments opens the restore point, calls fn with it, and closes it.
 func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
-	b, cleanup, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.pagesKey, d.selection())
+	b, cleanup, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.restorePath, d.pagesKey, d.selection())
 	if err != nil {
 		return err
 	}
 	defer cleanup()
-	last := d.path.Last()
+	last := d.restorePath.Last()
 	return fn(b, DocumentsPoint{
-		SourceDatabase: last.Database, Kind: last.Kind, Timeline: d.path.Point.Timeline, Transaction: uint64(b.Tx), Time: b.Time,
-		Notes: append([]string{}, d.path.Notes...),
+		SourceDatabase: last.Database, Kind: last.Kind, Timeline: d.restorePath.Point.Timeline, Transaction: uint64(b.Tx), Time: b.Time,
+		Notes: append([]string{}, d.restorePath.Notes...),
 	})
 }
 
@@ -235,7 +235,7 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsReques
 // recreates those guards.
 func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
 	var data clusterdata.Data
-	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)
+	dataErr := d.backup.ClusterData(ctx, d.restorePath, data.Add)
 	err = s.withDocuments(ctx, d, func(b *browse.Backup, point DocumentsPoint) (err error) {
 		result.DocumentsPoint = point
 		if dataErr != nil { // the documents are useful even without the cluster data

@@ -29,11 +29,11 @@ func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	reads, point := &r.registration.reads, r.path
+	reads, restorePath := &r.registration.reads, r.restorePath
 	reads.mu.Lock()
 	defer reads.mu.Unlock()
 	reads.open = func() (*browse.Backup, func(), error) {
-		return r.service.openRestorePoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
+		return r.service.openRestorePoint(ctx, r.backup.Target, r.backup.Key, restorePath, r.sourceKey, browse.Selection{})
 	}
 	return func() {
 		cancel()

@@ -79,7 +79,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 	if len(r.exports) > 0 {
 		return nil, nil
 	}
-	err = r.backup.ClusterData(ctx, r.path, func(file io.Reader) (err error) {
+	err = r.backup.ClusterData(ctx, r.restorePath, func(file io.Reader) (err error) {
 		if data != nil {
 			return data.Add(file)
 		}
@@ -87,7 +87,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 		return err
 	})
 	if err == nil && data != nil {
-		err = r.backup.LaterClusterData(ctx, r.path, data.AddLater)
+		err = r.backup.LaterClusterData(ctx, r.restorePath, data.AddLater)
 	}
 	return data, err
 }
@@ -118,12 +118,12 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	copied, err := restore.Copy{
 		Target: r.backup.Target, Key: r.backup.Key, FS: opts.FS, Dir: from.Dir, DropDamagedIndexes: true,
 		Progress: func(p restore.Progress) { r.report(RestoreProgress{Stage: "Copying", Message: "Copying", Progress: p}) },
-	}.Run(ctx, r.path)
+	}.Run(ctx, r.restorePath)
 	if err != nil {
 		return err
 	}
 	r.setOrigin()
-	r.origin.Transaction, r.origin.Hash, r.path.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
+	r.origin.Transaction, r.origin.Hash, r.restorePath.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
 	if !copied.Point.Time.IsZero() {
 		r.origin.Time = copied.Point.Time
 	}
@@ -138,24 +138,24 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 // setOrigin fills in r.origin from r.restorePath, and records the kind and the name of the last
 // backup in r.result.
 func (r *restoration) setOrigin() {
-	last := r.path.Last()
-	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
+	last := r.restorePath.Last()
+	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.restorePath.Point.Timeline, Time: r.restorePath.Point.Time}
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
 // convert copies the snapshot in src.Dir into the new database in dst.Dir, changing its encryption,
 // and then removes the snapshot.
-func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
+func (r *restoration) convert(ctx context.Context, src, dst database.Options) error {
 	r.reportStage("Converting")
 	if r.sourceKey != nil {
 		key, err := secret.Seal(r.sourceKey, r.service.random, secret.Options{MustLock: r.service.config.Encryption.MustLock})
 		if err != nil {
 			return err
 		}
-		from.Encryption = &storage.Encryption{Key: key, Memory: r.service.pageMemory, Random: r.service.random}
-		defer from.DestroyKey()
+		src.Encryption = &storage.Encryption{Key: key, Memory: r.service.pageMemory, Random: r.service.random}
+		defer src.DestroyKey()
 	}
-	err := database.CopyTo(ctx, from, to, func(p storage.CopyProgress) {
+	err := database.CopyTo(ctx, src, dst, func(p storage.CopyProgress) {
 		r.report(RestoreProgress{
 			Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied,
 		})
@@ -163,10 +163,10 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 	if err != nil {
 		return explainKeyError(err)
 	}
-	if err := from.FS.RemoveAll(from.Dir); err != nil {
+	if err := src.FS.RemoveAll(src.Dir); err != nil {
 		return err
 	}
-	return to.FS.SyncDir(to.Dir)
+	return dst.FS.SyncDir(dst.Dir)
 }
 
 // explainKeyError replaces a *storage.KeyError, which names only a directory, with an error that
@@ -186,7 +186,7 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
 		return err
 	}
-	last := r.path.Last()
+	last := r.restorePath.Last()
 	if last.ReplicaID == "" {
 		return nil
 	}
@@ -282,7 +282,7 @@ func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalF
 		r.addNotes("These files have no manifest, so their hashes were not verified, and a missing incremental backup may go unnoticed.")
 		return files
 	}
-	for _, b := range r.path.Backups {
+	for _, b := range r.restorePath.Backups {
 		files = append(files, logicalFile{
 			b.Export.Name, b.Export.Size, func() (io.ReadCloser, error) { return r.backup.OpenExport(ctx, b) },
 		})
@@ -354,11 +354,11 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opt
 		Cluster: r.service.executor.ClusterAccess(db), DB: db, Random: r.service.random, State: r.service.cluster.State(), SkipIndexes: r.request.SkipIndexes,
 	}
 	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsAlone()
-	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
+	applyOpts.Point = clusterdata.Point{BeforeTx: r.restorePath.Point.Tx + 1, Time: r.restorePath.Request.Time}
 	// The user asked for a specific transaction, so also omit the cluster data that changed right
 	// after that commit. Such a change may be the mistake that the user wants to undo.
-	if r.path.Request.Tx != 0 {
-		applyOpts.Point.BeforeTx = r.path.Point.Tx
+	if r.restorePath.Request.Tx != 0 {
+		applyOpts.Point.BeforeTx = r.restorePath.Point.Tx
 	}
 	if opts.Encryption != nil {
 		applyOpts.Keys = func() *crypt.ExternalKeys {

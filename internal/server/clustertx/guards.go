@@ -263,8 +263,8 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		// A transaction that deletes a document also removes its guard. If the caller expects no
 		// guard either, comparing guards cannot detect the delete. The delete then shows only in
 		// the tombstone or, for a document restored from a backup, in the absence of the document.
-		deleted := g.clusterTxIndex(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
-		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(loaded)) {
+		deletedByClusterTx := g.clusterTxIndex(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
+		if index == 0 && (deletedByClusterTx || len(stored.vector) == 0 && g.isInherited(loaded)) {
 			return 0, stale
 		}
 		// If a rollback (see isOutdated) has removed the deleting transaction from the log, the

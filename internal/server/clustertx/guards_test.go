@@ -36,7 +36,7 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 
 // In each case, stored is the change vector of the document, guard is the Raft index of its guard
 // (0 if it has none), and want is the expected result of isOutdated.
-func TestGuards_RecreatesGuardOfReturnedDocument(t *testing.T) {
+func TestGuards_DetectsMissingGuardOfReturnedDocument(t *testing.T) {
 	for _, c := range []struct {
 		name, stored string
 		guard        uint64

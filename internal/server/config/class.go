@@ -27,7 +27,7 @@ func (s *Setting) class() Class {
 	if s.Effect != Active {
 		return Local
 	}
-	return s.Class
+	return s.IfWrong
 }
 
 // ComparedSettings returns the values of the Silent settings by key, and the keys whose values must

@@ -71,7 +71,7 @@ type Setting struct {
 	Default string // as it would be written in a file; empty if there is none
 	Doc     string // one-line description
 	Effect  Effect
-	Class   Class // effect of a wrong value on one node; required if Effect is Active
+	IfWrong Class // effect of a wrong value on one node; required if Effect is Active
 
 	Choices  []string // valid values of a Choice
 	Min, Max int64    // range of an Int, in Unit

@@ -23,40 +23,40 @@ type Backup struct {
 func backupSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Backup.LocalRootPath", Class: Loud, Type: Text,
+			Key: "Backup.LocalRootPath", IfWrong: Loud, Type: Text,
 			Doc: "Directory that all local [backup](backup.md) folders must be in. Relative folders start " +
 				"there. Without it, only operators may choose a folder.",
 			store: func(c *Config, v value) { c.Backup.LocalRoot = v.text },
 		},
 		{
-			Key: "Backup.TempPath", Class: Local, Type: Text,
+			Key: "Backup.TempPath", IfWrong: Local, Type: Text,
 			Doc: "Directory for restore drills and for logical backups before their upload. It needs room for " +
 				"a copy of the largest database, and no other server may use it. Default: `DataDir`.",
 			store: func(c *Config, v value) { c.Backup.TempDir = v.text },
 		},
 		{
-			Key: "Backup.AllowedPrograms", Class: Loud, Type: Text,
+			Key: "Backup.AllowedPrograms", IfWrong: Loud, Type: Text,
 			Doc:   "Programs that a backup target may run as its `GetBackupConfigurationScript`, separated by `;`. Default: none.",
 			store: func(c *Config, v value) { c.Backup.Programs = splitList(v.text) },
 		},
 		{
-			Key: "Backup.MaxNumberOfConcurrentBackups", Class: Local, Type: Int, Default: "2", Min: 1, Max: 1024, lenient: true,
+			Key: "Backup.MaxNumberOfConcurrentBackups", IfWrong: Local, Type: Int, Default: "2", Min: 1, Max: 1024, lenient: true,
 			Doc:   "Maximum number of backups and restore drills that run at a time on this node. Others wait. The continuous log never does.",
 			store: func(c *Config, v value) { c.Backup.ConcurrentMax = int(v.number) },
 		},
 		{
-			Key: "Backup.MaxRateInMbPerSec", Class: Local, Type: Int, Unit: Mebibytes, Default: "0", Max: 1 << 20, lenient: true,
+			Key: "Backup.MaxRateInMbPerSec", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "0", Max: 1 << 20, lenient: true,
 			Doc:   "Maximum upload rate of each backup task on this node, per second. 0 means no limit.",
 			store: func(c *Config, v value) { c.Backup.BytesPerSecond = v.scaled },
 		},
 		{
-			Key: "Backup.HeldLogMaxInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "10240", Min: 1,
+			Key: "Backup.HeldLogMaxInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "10240", Min: 1,
 			Max: math.MaxInt32, lenient: true,
 			Doc:   "Maximum size of the journals that a database keeps for an unreachable backup target. Above it, the continuous log gets a gap.",
 			store: func(c *Config, v value) { c.Backup.HeldLogBytesMax = v.scaled },
 		},
 		{
-			Key: "Backup.WarnAfterInHrs", Class: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,
+			Key: "Backup.WarnAfterInHrs", IfWrong: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,
 			Doc: "Warn about a database when no restore drill has passed for this long. 0 turns this warning " +
 				"off, and that about databases without a backup task.",
 			store: func(c *Config, v value) { c.Backup.WarnAfter = v.duration() },

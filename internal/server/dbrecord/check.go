@@ -119,7 +119,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		}
 		return nil
 	case name != canonical:
-		if isEmpty(value) || c.clientView[name] != nil {
+		if isEmptyOrDisabled(value) || c.clientView[name] != nil {
 			return nil
 		}
 		return &state.InvalidCommandError{Field: "Record." + name, Reason: "would be ignored: spell it " + canonical}
@@ -176,7 +176,7 @@ func (c *checker) checkSeparator(text json.RawMessage) {
 	client, _ := decode(text).(map[string]any)
 	requested, _ := lookup(client, "IdentityPartsSeparator").(string)
 	effective := (&state.ClientConfiguration{JSON: text}).Separator()
-	if requested != "" && requested != string(effective) && !isEmpty(client) {
+	if requested != "" && requested != string(effective) && !isEmptyOrDisabled(client) {
 		c.warnf("Client.IdentityPartsSeparator %q is ignored: use one visible ASCII character other than |", requested)
 	}
 }
@@ -219,7 +219,7 @@ func (c *checker) checkTasks(name string, value any) error {
 		i := slices.IndexFunc(recordTasks, isSame)
 		switch {
 		case i < 0 && slices.ContainsFunc(clientViewTasks, isSame):
-		case isEmpty(task) || i >= 0 && !isEmpty(recordTasks[i]):
+		case isEmptyOrDisabled(task) || i >= 0 && !isEmptyOrDisabled(recordTasks[i]):
 			c.warnf("task %q in %s is only stored, and never runs: create it with %s", taskName(task), name, taskRoutes[name])
 		default:
 			return &UnsupportedError{

@@ -92,7 +92,7 @@ func isActive(name string, value any) bool {
 			return lookup(object, "Disabled") != true && lookup(object, "DisableAutoIndexCreation") == true
 		}
 	}
-	return !isEmpty(value)
+	return !isEmptyOrDisabled(value)
 }
 
 // isDefaultStatus reports whether the value of one of the statusProperties describes a database in
@@ -100,11 +100,11 @@ func isActive(name string, value any) bool {
 func isDefaultStatus(value any) bool {
 	if byNode, ok := value.(map[string]any); ok {
 		for _, status := range byNode {
-			if status != "No" && !isEmpty(status) { // DeletionInProgress has "No" for a node that keeps its replica
+			if status != "No" && !isEmptyOrDisabled(status) { // DeletionInProgress has "No" for a node that keeps its replica
 				return false
 			}
 		}
 		return true
 	}
-	return value == "Normal" || isEmpty(value)
+	return value == "Normal" || isEmptyOrDisabled(value)
 }

@@ -81,7 +81,7 @@ func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 		c.warnf(message+"; name it Default, or use ConfigureRevisionsOperation", prefix, name)
 	case value != nil && nearest != "":
 		c.warnf(message+"; did you mean %s?", prefix, name, nearest)
-	case !isEmpty(value):
+	case !isEmptyOrDisabled(value):
 		c.warnf(message, prefix, name)
 	}
 }

@@ -29,20 +29,20 @@ func lookup(object map[string]any, name string) any {
 
 // isEmptyOrDisabled reports whether a value consists of nothing but zero values and objects that
 // have "Disabled": true.
-func isEmpty(value any) bool {
+func isEmptyOrDisabled(value any) bool {
 	switch value := value.(type) {
 	case map[string]any:
 		if lookup(value, "Disabled") == true {
 			return true
 		}
 		for _, v := range value {
-			if !isEmpty(v) {
+			if !isEmptyOrDisabled(v) {
 				return false
 			}
 		}
 		return true
 	case []any:
-		return !slices.ContainsFunc(value, func(v any) bool { return !isEmpty(v) })
+		return !slices.ContainsFunc(value, func(v any) bool { return !isEmptyOrDisabled(v) })
 	}
 	return value == nil || value == false || value == "" || value == 0.0
 }
@@ -68,7 +68,7 @@ func isSubset(sent, stored any) bool {
 		}
 		return true
 	}
-	return sent == nil || sent == stored || stored == nil && isEmpty(sent)
+	return sent == nil || sent == stored || stored == nil && isEmptyOrDisabled(sent)
 }
 
 func taskName(task any) string {

@@ -40,11 +40,11 @@ func TestToken_DetectsTypos(t *testing.T) {
 		t.Fatalf("ParseToken(validToken) error = %v, want a token that matches the CA", err)
 	}
 	for i := range validToken {
-		other := "a"
+		wrongChar := "a"
 		if validToken[i] == 'a' {
-			other = "b"
+			wrongChar = "b"
 		}
-		for _, text := range []string{validToken[:i], validToken[:i] + other + validToken[i+1:]} {
+		for _, text := range []string{validToken[:i], validToken[:i] + wrongChar + validToken[i+1:]} {
 			if _, err := join.ParseToken(text); errcode.Of(err) != errcode.TokenMalformed {
 				t.Errorf("ParseToken(%q) error = %v, want TokenMalformed", text, err)
 			}

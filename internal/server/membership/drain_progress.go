@@ -115,7 +115,7 @@ func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
 	defer cancel()
 	available := s.availableNodes(ctx, st)
 	progress.checkQuorum(st, self, available)
-	if s.cluster.Leadership().Role == raft.Leader && st.Voters() > 1 {
+	if s.cluster.Leadership().Role == raft.Leader && st.VoterCount() > 1 {
 		progress.Waiting = append(progress.Waiting, "it is still the leader")
 	}
 	for d := range st.Databases() {
@@ -147,7 +147,7 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 			unavailable = append(unavailable, n.Tag)
 		}
 	}
-	switch voters := st.Voters(); {
+	switch voters := st.VoterCount(); {
 	case self.Role != state.Member || 2*(voters-1-len(unavailable)) > voters:
 	case len(unavailable) == 0:
 		// No other voter is unavailable, so waiting would not help. This is the case with one or
@@ -207,7 +207,7 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 			return
 		}
 		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
-			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= lastEtag })
+			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Acknowledged >= lastEtag })
 		})
 		if len(lagging) == 0 {
 			progress.Databases = append(progress.Databases, ReplicaDrainStatus{Name: d.Name, State: drainReplicated})

@@ -116,7 +116,7 @@ func (s *Service) UpdateNodeURL(ctx context.Context, requestID, tag, nodeURL str
 // whose HTTP API is at nodeURL. The result missedRecovery is true if that node refuses the
 // handshake because the cluster has lost its majority and was recovered without this node. This
 // node must then join again.
-func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
+func (s *Service) Discover(ctx context.Context, nodeURL string) (missedRecovery bool, err error) {
 	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already
 		_, err = s.cluster.HandshakeAddress(ctx, info.NodeAddress)
@@ -135,7 +135,7 @@ func (s *Service) ChangeMembers(ctx context.Context, change cluster.MemberChange
 // Reelect makes the leader transfer leadership to another voter, if there is one. It returns the
 // same errors as ChangeMembers.
 func (s *Service) Reelect(ctx context.Context) error {
-	if s.cluster.State().Voters() == 1 {
+	if s.cluster.State().VoterCount() == 1 {
 		return nil
 	}
 	_, err := s.ChangeMembers(ctx, cluster.MemberChange{Reelect: true})

@@ -81,7 +81,7 @@ func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending 
 	defer ticker.Stop()
 	for {
 		st, changed := s.cluster.Changed()
-		if node, ok := st.Node(tag); !ok || node.Role == state.Member && st.Voters() == 1 {
+		if node, ok := st.Node(tag); !ok || node.Role == state.Member && st.VoterCount() == 1 {
 			return nil, nil // the removal will be rejected, so the node must keep its replicas
 		}
 		serving, leaving := sharedDatabases(st, tag)

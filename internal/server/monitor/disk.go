@@ -76,7 +76,7 @@ func (s *Service) RunDiskProbe(ctx context.Context) {
 			}
 			return
 		}
-		if s.cluster.State().Voters() < 2 || s.cluster.Leadership().Role != raft.Leader && !s.disk.StalledRecently() {
+		if s.cluster.State().VoterCount() < 2 || s.cluster.Leadership().Role != raft.Leader && !s.disk.StalledRecently() {
 			continue
 		}
 		var err error

@@ -155,7 +155,7 @@ func (hs *healthSampler) readDatabases(report *gossip.Record) {
 	report.Problems = append(report.Problems, hs.service.node.LoadFailures()...)
 	for rep := range hs.service.replicas.All() {
 		name := rep.Record.Name
-		if p, ok := writeProblem(rep); ok {
+		if p, ok := problemBlockingWrites(rep); ok {
 			report.Problems = append(report.Problems, p)
 		}
 		d, err := hs.readDatabase(rep, report)
@@ -172,7 +172,7 @@ func (hs *healthSampler) readDatabases(report *gossip.Record) {
 
 // problemBlockingWrites returns the problem that keeps an open database from accepting writes, and
 // reports whether there is one.
-func writeProblem(rep *Replica) (gossip.Problem, bool) {
+func problemBlockingWrites(rep *Replica) (gossip.Problem, bool) {
 	err := rep.DB.Failed()
 	if err == nil && rep.DB.LastRefusal() != nil {
 		err = rep.DB.CanWrite() // checks whether disk space is available again

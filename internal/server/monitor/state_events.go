@@ -121,14 +121,14 @@ func replicaEvents(before, after *state.State, prev, d *state.Database) (list []
 // decisionEvents returns events for the new decisions of the observer. Each event carries the time
 // of its decision, because this node may have been down when the decision was made.
 func decisionEvents(before, after *state.State) (list []eventlog.Event) {
-	for _, d := range after.Decisions() {
-		if d.Index <= before.Index {
+	for _, decision := range after.Decisions() {
+		if decision.Index <= before.Index {
 			continue
 		}
 		e := eventlog.Event{
-			At: d.At, Kind: eventlog.ObserverEvent, Severity: eventlog.Info, Node: d.Node, Database: d.Database, Text: d.Text(),
+			At: decision.At, Kind: eventlog.ObserverEvent, Severity: eventlog.Info, Node: decision.Node, Database: decision.Database, Text: decision.Text(),
 		}
-		switch d.Action {
+		switch decision.Action {
 		case state.ActionAway, state.ActionRehab, state.ActionSuspend:
 			e.Severity = eventlog.Warning
 		case state.ActionBack, state.ActionPromote, state.ActionResume:

@@ -76,8 +76,8 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 		// done.
 		return false, nil
 	}
-	isBehind, err := n.Server.Membership().Discover(ctx, seed)
-	if isBehind {
+	missedRecovery, err := n.Server.Membership().Discover(ctx, seed)
+	if missedRecovery {
 		return false, requestJoin(ctx, seed, ownURL)
 	}
 	return err == nil || nodeCluster.Leadership().Leader != "", err
@@ -92,10 +92,10 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 		if nodeCluster.IsAlone() || nodeCluster.Leadership().Leader != "" {
 			return true, nil
 		}
-		isBehind, err := n.Server.Membership().Discover(ctx, seed)
+		missedRecovery, err := n.Server.Membership().Discover(ctx, seed)
 		// The other node's refusal arrives as plain text, so search the text for the code of
 		// errcode.NodeRetired.
-		if !isBehind && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
+		if !missedRecovery && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
 			return false, err // not done yet: this node may still learn that it was removed
 		}
 	}

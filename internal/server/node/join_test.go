@@ -133,9 +133,9 @@ func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 		t.Skip("starts six joining nodes twice")
 	}
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Log("seed", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	randomSeed := rand.Uint64()
+	t.Log("seed", randomSeed)
+	random := rand.New(rand.NewPCG(randomSeed, 0))
 	a := nodetest.Start(t, t.TempDir())
 	token := a.CreateToken(`{"MaxUses":6}`)
 	var nodes []*nodetest.Node

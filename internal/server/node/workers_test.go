@@ -174,7 +174,7 @@ func startUnsecured(t *testing.T, withPort bool, settings ...string) (n *node.No
 // port with the host name of the request. It does not respond if a worker's opening messages arrive
 // in the body of an HTTP request, which any web page could make a browser send. When the node
 // stops, it notifies connected workers.
-func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
+func TestUnsecured_ServesWorkersOnTCPPort(t *testing.T) {
 	t.Parallel()
 	n, send := startUnsecured(t, true)
 	info := send("localhost", "GET", ownerPath, "")

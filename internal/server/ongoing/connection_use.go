@@ -74,18 +74,18 @@ func (s *Service) nodeResources(d *state.Database, c connection.String) connecti
 // newNodeResources is like nodeResources for a connection string that need not be stored. The
 // node's certificate is included only if an operator has approved c.
 func (s *Service) newNodeResources(d *state.Database, c connection.String, approved bool) connection.Node {
-	node := connection.Node{
+	resources := connection.Node{
 		Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
 	}
 	if s.security != nil {
-		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
-			node.Certificate = s.security.OwnCertificate
+		if resources.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
+			resources.Certificate = s.security.OwnCertificate
 		}
 	}
 	if c.Type == connection.Raven {
-		node.Policy.Nodes = s.loopbackAddresses()
+		resources.Policy.Nodes = s.loopbackAddresses()
 	}
-	return node
+	return resources
 }
 
 // loopbackAddresses returns the loopback addresses of the cluster's nodes. Tasks may connect to
@@ -138,25 +138,25 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 		return load.Report{}, err
 	}
 	var c connection.String
-	var node connection.Node
+	var resources connection.Node
 	if test.Sent == nil {
 		c, err = s.Connection(d, test.Stored)
-		node = s.nodeResources(d, c)
+		resources = s.nodeResources(d, c)
 	} else {
 		sent := *test.Sent
 		sent.Name = cmp.Or(sent.Name, "(test)")
 		old, _ := d.ConnectionString(connectionName(sent))
 		var approved bool
 		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
-		node = s.newNodeResources(d, c, approved)
+		resources = s.newNodeResources(d, c, approved)
 	}
 	if err != nil {
 		return load.Report{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectionTestTimeout)
 	defer cancel()
-	node.RequireTLS = node.RequireTLS && !test.AllowPlain
-	report, err := s.tryConnection(ctx, d, c, node, test.Kind)
+	resources.RequireTLS = resources.RequireTLS && !test.AllowPlain
+	report, err := s.tryConnection(ctx, d, c, resources, test.Kind)
 	report.Server, report.Error, report.Note = c.RedactText(report.Server), c.RedactText(report.Error), c.RedactText(report.Note)
 	missing := make([]string, len(report.Missing))
 	for i, text := range report.Missing {
@@ -169,16 +169,16 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 // tryConnection tests c with the Test hook of the kind of task if there is one, and otherwise with
 // the driver of c.
 func (s *Service) tryConnection(
-	ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string,
+	ctx context.Context, d *state.Database, c connection.String, resources connection.Node, kind string,
 ) (load.Report, error) {
 	if test := hooksForKind(kind).Test; test != nil {
-		return test(ctx, s, d, c, node), nil
+		return test(ctx, s, d, c, resources), nil
 	}
 	driver, err := s.findDriver(c)
 	if err != nil {
 		return load.Report{}, err
 	}
-	dest, err := driver(load.Options{Connection: c, Task: "connection-test", Source: "/databases/" + d.Name, Node: node})
+	dest, err := driver(load.Options{Connection: c, Task: "connection-test", Source: "/databases/" + d.Name, Node: resources})
 	if err != nil {
 		return load.Report{}, err
 	}

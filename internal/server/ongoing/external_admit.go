@@ -53,11 +53,11 @@ type Admission struct {
 // sessionTerms holds everything that determines how an inbound peer is served. A session ends when
 // its terms change.
 type sessionTerms struct {
-	record *state.Database
-	caller access.Caller
-	task   state.OngoingTask // the hub's task; zero for an external replication
-	hub    repldef.Hub
-	mentor string
+	record        *state.Database
+	caller        access.Caller
+	task          state.OngoingTask // the hub's task; zero for an external replication
+	hub           repldef.Hub
+	preferredNode string
 	// rights holds the directions and documents that the peer's credentials allow at the hub.
 	rights repldef.Rights
 	// mode holds the directions that the hub grants for this session.
@@ -65,7 +65,7 @@ type sessionTerms struct {
 }
 
 func (t sessionTerms) equal(other sessionTerms) bool {
-	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode &&
+	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.preferredNode == other.preferredNode && t.mode == other.mode &&
 		t.caller.Name == other.caller.Name &&
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
 }
@@ -139,7 +139,7 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 	case terms.record.Task(terms.task.Task()).Paused:
 		return terms, &kindError{FaultKind: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", terms.task.Name)}
 	}
-	terms.mentor = terms.record.Task(terms.task.Task()).Mentor
+	terms.preferredNode = terms.record.Task(terms.task.Task()).Mentor
 	if terms.hub, err = repldef.ParseHub(terms.task.Definition); err != nil {
 		return terms, err
 	}

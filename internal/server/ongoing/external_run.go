@@ -57,23 +57,23 @@ type outgoingLink struct {
 }
 
 func runExternalReplication(ctx context.Context, bound boundTask, handle *job.Task) error {
-	def, err := repldef.ParseExternal(bound.def.Definition)
+	definition, err := repldef.ParseExternal(bound.def.Definition)
 	if err != nil {
 		return err
 	}
 	l := outgoingLink{boundTask: bound, handle: handle, newSession: func(repldef.Mode) (replication.Session, error) {
-		return replication.Session{Send: &replication.Flow{}, Delay: def.Delay.Duration()}, nil
+		return replication.Session{Send: &replication.Flow{}, Delay: definition.Delay.Duration()}, nil
 	}}
 	return l.reconnectLoop(ctx, "")
 }
 
 func runSink(ctx context.Context, bound boundTask, handle *job.Task) error {
-	def, err := repldef.ParseSink(bound.def.Definition)
+	definition, err := repldef.ParseSink(bound.def.Definition)
 	if err != nil {
 		return err
 	}
 	var certPEM []byte
-	if def.Certificate != "" {
+	if definition.Certificate != "" {
 		pair, err := bound.sinkCertificate()
 		if err == nil {
 			certPEM, err = pair.PEM()
@@ -82,10 +82,10 @@ func runSink(ctx context.Context, bound boundTask, handle *job.Task) error {
 			return err
 		}
 	}
-	l := outgoingLink{boundTask: bound, handle: handle, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
+	l := outgoingLink{boundTask: bound, handle: handle, query: url.Values{"hub": {definition.HubName}, "mode": {definition.Mode.String()}}}
 	l.newSession = func(granted repldef.Mode) (replication.Session, error) {
-		receive, receiveErr := allowedFlow(def.Mode&granted, repldef.HubToSink, def.HubToSink)
-		send, sendErr := allowedFlow(def.Mode&granted, repldef.SinkToHub, def.SinkToHub)
+		receive, receiveErr := allowedFlow(definition.Mode&granted, repldef.HubToSink, definition.HubToSink)
+		send, sendErr := allowedFlow(definition.Mode&granted, repldef.SinkToHub, definition.SinkToHub)
 		return replication.Session{Send: send, Receive: receive}, cmp.Or(receiveErr, sendErr)
 	}
 	return l.reconnectLoop(ctx, string(certPEM))
@@ -139,17 +139,17 @@ func reconnectBackoff(failingFor time.Duration, jitter float64) time.Duration {
 // prepare resolves the connection string, and sets l.dialer, l.target and l.targetHash. It does not
 // connect. See reconnectLoop for certificate.
 func (l *outgoingLink) prepare(certificate string) error {
-	target, node, err := l.resolveConnection()
+	target, resources, err := l.resolveConnection()
 	if err != nil {
 		return err
 	}
 	settings := target.RavenSettings
 	// Overwrite RequireTLS, because resolveConnection honors AllowEtlOnNonEncryptedChannel, which
 	// does not apply to replication.
-	if node.RequireTLS = l.record.Encrypted; certificate != "" {
+	if resources.RequireTLS = l.record.Encrypted; certificate != "" {
 		settings.APIKey, settings.Certificate = "", certificate
 	}
-	if l.dialer, err = dial.New(settings, node); err != nil {
+	if l.dialer, err = dial.New(settings, resources); err != nil {
 		return err
 	}
 	sum := sha256.Sum256(state.MustMarshal([]any{target.Database, target.URLs}))

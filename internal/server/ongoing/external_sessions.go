@@ -138,12 +138,12 @@ func (es *externalSessions) remove(session *externalSession) {
 
 // revalidate cancels the sessions that the new state st no longer allows. It runs before the
 // request that changed the state gets its response.
-func (es *externalSessions) revalidate(st *state.State, d *state.Database, tag string) {
+func (es *externalSessions) revalidate(st *state.State, d *state.Database, selfTag string) {
 	var toCheck []*externalSession
 	es.mu.Lock()
 	if len(es.active) == 0 {
 		es.lastInputs = sessionInputs{}
-	} else if inputs := currentSessionInputs(st, d, tag); inputs != es.lastInputs {
+	} else if inputs := currentSessionInputs(st, d, selfTag); inputs != es.lastInputs {
 		es.lastInputs = inputs
 		for session := range es.active {
 			toCheck = append(toCheck, session)
@@ -157,9 +157,9 @@ func (es *externalSessions) revalidate(st *state.State, d *state.Database, tag s
 	}
 }
 
-func currentSessionInputs(st *state.State, d *state.Database, tag string) sessionInputs {
+func currentSessionInputs(st *state.State, d *state.Database, selfTag string) sessionInputs {
 	var text strings.Builder
-	fmt.Fprint(&text, slices.Contains(d.Topology.Members, tag))
+	fmt.Fprint(&text, slices.Contains(d.Topology.Members, selfTag))
 	for _, def := range d.Ongoing {
 		if isExternalKind(def.Kind) {
 			t := d.Task(def.Task())

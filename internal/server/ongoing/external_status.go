@@ -136,24 +136,24 @@ func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 
 func addExternalReplicationProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
-	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
+	definition, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
+	properties["DelayReplicationFor"] = timeSpan(definition.Delay.Duration())
 }
 
 func addSinkProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseSink(bound.def.Definition) // validated when the task was put
-	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
-	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
+	definition, _ := repldef.ParseSink(bound.def.Definition) // validated when the task was put
+	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = definition.HubName, definition.HubName, definition.Mode, definition.AccessName
+	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = definition.HubToSink, definition.SinkToHub, nil
 	if pair, err := bound.sinkCertificate(); err == nil {
 		properties["CertificatePublicKey"] = base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	}
 }
 
 func addHubProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
-	def, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
-	properties["Mode"] = def.Mode
-	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
+	definition, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
+	properties["Mode"] = definition.Mode
+	properties["DelayReplicationFor"] = timeSpan(definition.Delay.Duration())
 	properties["DestinationUrl"] = nil
 	properties["DestinationDatabase"] = nil
 }

@@ -77,7 +77,7 @@ func (bound boundTask) resolveConnection() (connection.String, connection.Node, 
 	if err != nil {
 		return target, connection.Node{}, err
 	}
-	node := bound.service.nodeResources(bound.record, target)
-	node.RequireTLS = node.RequireTLS && string(parseProperties(bound.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
-	return target, node, nil
+	resources := bound.service.nodeResources(bound.record, target)
+	resources.RequireTLS = resources.RequireTLS && string(parseProperties(bound.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
+	return target, resources, nil
 }

@@ -35,31 +35,31 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 		return err
 	}
 	change.Mentor = cmp.Or(change.Mentor, mentor)
-	def, err := queuesink.Parse(change.Definition)
+	definition, err := queuesink.Parse(change.Definition)
 	if err != nil {
 		return err
 	}
-	if err := def.Check(bound.service.scripts); err != nil {
+	if err := definition.Check(bound.service.scripts); err != nil {
 		return err
 	}
 	broker := bound.queueSinkDefinition().BrokerType
-	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
+	if definition.BrokerType != "" && definition.BrokerType != "None" && !strings.EqualFold(string(definition.BrokerType), string(broker)) {
 		return fault.Errorf(fault.Invalid, "BrokerType: the connection string is for %s", string(broker))
 	}
 	// Remove the property, whatever the case of its name. This cannot fail, because queuesink.Parse
 	// has already decoded it.
-	_ = properties.take("BrokerType", &def.BrokerType)
+	_ = properties.take("BrokerType", &definition.BrokerType)
 	properties.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(properties)
-	source, node, err := bound.resolveConnection()
+	source, resources, err := bound.resolveConnection()
 	if err == nil {
-		_, err = bound.newConsumer(source, node, nil)
+		_, err = bound.newConsumer(source, resources, nil)
 	}
 	if err != nil {
 		return nil //nolint:nilerr // the task reports errors of the connection string, which is edited separately
 	}
-	for i, s := range def.Scripts {
-		if _, err := bound.newConsumer(source, node, s.Queues); err != nil {
+	for i, s := range definition.Scripts {
+		if _, err := bound.newConsumer(source, resources, s.Queues); err != nil {
 			return fault.Errorf(fault.Invalid, "Scripts[%d].Queues: %s", i, source.RedactText(err.Error()))
 		}
 	}
@@ -69,15 +69,15 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 // queueSinkDefinition returns the definition of a queue sink, with the current broker type of its
 // connection string.
 func (bound boundTask) queueSinkDefinition() queuesink.Definition {
-	def, _ := queuesink.Parse(bound.def.Definition) // an invalid definition is reported when the task runs
+	definition, _ := queuesink.Parse(bound.def.Definition) // an invalid definition is reported when the task runs
 	if stored, ok := bound.record.ConnectionString(bound.def.ConnectionString); ok {
-		def.BrokerType = RedactedConnection(bound.record, stored).BrokerType
+		definition.BrokerType = RedactedConnection(bound.record, stored).BrokerType
 	}
-	return def
+	return definition
 }
 
 // newConsumer returns a consumer for the queues of a script. It does not connect.
-func (bound boundTask) newConsumer(source connection.String, node connection.Node, queues []string) (consume.Consumer, error) {
+func (bound boundTask) newConsumer(source connection.String, resources connection.Node, queues []string) (consume.Consumer, error) {
 	name, err := source.Driver()
 	if err != nil {
 		return nil, err
@@ -86,28 +86,28 @@ func (bound boundTask) newConsumer(source connection.String, node connection.Nod
 		return nil, connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build",
 			source.Name, name)
 	}
-	return bound.service.consumers[name](consume.Options{Connection: source, Queues: queues, Name: "rookery-" + bound.record.Name + "-" + bound.def.Name, Node: node})
+	return bound.service.consumers[name](consume.Options{Connection: source, Queues: queues, Name: "rookery-" + bound.record.Name + "-" + bound.def.Name, Node: resources})
 }
 
 func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error {
-	def, err := queuesink.Parse(bound.def.Definition)
+	definition, err := queuesink.Parse(bound.def.Definition)
 	if err != nil {
 		return err
 	}
-	source, node, err := bound.resolveConnection()
+	source, resources, err := bound.resolveConnection()
 	if err != nil {
 		return err
 	}
 	// a restore or an import stores the definition unchecked
-	if err := def.Check(bound.service.scripts); err != nil {
+	if err := definition.Check(bound.service.scripts); err != nil {
 		return err
 	}
-	node.Logger = bound.service.log.With("db", bound.record.Name, "task", bound.def.Name)
+	resources.Logger = bound.service.log.With("db", bound.record.Name, "task", bound.def.Name)
 	return queuesink.Run(ctx, queuesink.Options{
 		DB: bound.replica.DB, Values: executor.NewValues(bound.service.cluster, bound.record.Name, bound.record.ID), Now: bound.service.now, Key: bound.def.Key,
-		Definition: def, Task: handle, Replicas: bound.replica.Links,
-		Consumer: func(queues []string) (consume.Consumer, error) { return bound.newConsumer(source, node, queues) },
-		Redact:   source.Redact, Logger: node.Logger,
+		Definition: definition, Task: handle, Replicas: bound.replica.Links,
+		Consumer: func(queues []string) (consume.Consumer, error) { return bound.newConsumer(source, resources, queues) },
+		Redact:   source.Redact, Logger: resources.Logger,
 	})
 }
 
@@ -133,11 +133,11 @@ func seekQueueSink(bound boundTask, _, from string) (string, error) {
 }
 
 func addQueueSinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
-	def, sinkStatus := bound.queueSinkDefinition(), queuesink.ParseStatus(status.Progress.Position)
+	definition, sinkStatus := bound.queueSinkDefinition(), queuesink.ParseStatus(status.Progress.Position)
 	if details.Status == Retrying && details.Reason == sinkStatus.Reason {
 		details.NextTry = sinkStatus.NextTry
 	}
-	details.Guarantee, details.Note = def.Guarantee(sinkStatus)
+	details.Guarantee, details.Note = definition.Guarantee(sinkStatus)
 	if bound.replica == nil {
 		return
 	}

@@ -131,11 +131,11 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 func (s *Service) stripConnections(
 	d *state.Database, typ connection.Type, byName jsondoc.Value, toStore *[]connection.String,
 ) ([]byte, error) {
-	kept, existing := propertyMap{}, parseProperties(d.Field(state.ConnectionStringsProperty(string(typ))))
+	kept, recordEntries := propertyMap{}, parseProperties(d.Field(state.ConnectionStringsProperty(string(typ))))
 	for name, value := range byName.Fields() {
 		c, err := connection.ParseAs(value.Raw(), typ, name)
-		old, exists := d.ConnectionString(state.ConnectionName{Type: string(typ), Name: name})
-		if exists && equivalentJSON(value.Raw(), RedactedConnection(d, old).JSON()) {
+		old, hasRealCounterpart := d.ConnectionString(state.ConnectionName{Type: string(typ), Name: name})
+		if hasRealCounterpart && equivalentJSON(value.Raw(), RedactedConnection(d, old).JSON()) {
 			continue
 		}
 		if err == nil && (c.Type != typ || !strings.EqualFold(c.Name, name)) {
@@ -147,13 +147,13 @@ func (s *Service) stripConnections(
 		if err == nil {
 			err = (&state.ConnectionString{ConnectionName: connectionName(c), Definition: c.JSON()}).Check()
 		}
-		switch wasInRecord := existing[name] != nil && equivalentJSON(value.Raw(), existing[name]); {
-		case exists && err != nil:
+		switch wasInRecord := recordEntries[name] != nil && equivalentJSON(value.Raw(), recordEntries[name]); {
+		case hasRealCounterpart && err != nil:
 			return nil, err
 		case err != nil && !wasInRecord && value.Kind() != jsondoc.Null:
 			// Reject a new invalid connection string, because no task could use it.
 			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
-		case !exists && (err != nil || wasInRecord || !s.node.HasVersion(state.OngoingVersion)):
+		case !hasRealCounterpart && (err != nil || wasInRecord || !s.node.HasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
 		default:
 			*toStore = append(*toStore, c)

@@ -116,21 +116,21 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 	}
 	name, self := manager.client.StateName(), s.opts.Cluster.Tag()
 	saved, err := acme.LoadState(&sealedStore{service: s, snapshot: snapshot}, name)
-	current := manager.leases.rows(snapshot)[name]
-	if err != nil || !saved.Due(now) || current.value.Node != self && now.Before(current.value.Until) {
+	lease := manager.leases.rows(snapshot)[name]
+	if err != nil || !saved.Due(now) || lease.value.Node != self && now.Before(lease.value.Until) {
 		return err
 	}
 	newLease := orderLease{self, now.Add(acme.AttemptTimeout)}
-	if s.applyChanges(ctx, "", manager.leases.put(name, newLease).IfEtag(current.etag)) != nil {
+	if s.applyChanges(ctx, "", manager.leases.put(name, newLease).IfEtag(lease.etag)) != nil {
 		return nil // another node took the lease first, or there is no quorum, which the cluster reports itself
 	}
 	snapshot = s.state()
-	if current = manager.leases.rows(snapshot)[name]; current.value.Node != self {
+	if lease = manager.leases.rows(snapshot)[name]; lease.value.Node != self {
 		return nil
 	}
 	_, err = manager.client.Obtain(ctx, &sealedStore{service: s, snapshot: snapshot})
 	// if this fails, the lease expires on its own
-	_ = s.applyChanges(ctx, "", append(s.expiredStateRemovals(name), manager.leases.remove(name).IfEtag(current.etag))...)
+	_ = s.applyChanges(ctx, "", append(s.expiredStateRemovals(name), manager.leases.remove(name).IfEtag(lease.etag))...)
 	return errors.Join(err, s.updateServingCerts(ctx))
 }
 

@@ -74,8 +74,8 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 type issuerHints struct {
 	source *state.SecurityTable
 	// serverCert is the server certificate that is also accepted as a client certificate, or nil.
-	adminCert *x509.Certificate
-	pool      *x509.CertPool
+	serverCert *x509.Certificate
+	pool       *x509.CertPool
 }
 
 // Issuers returns the names of the issuers of all accepted client certificates, for the TLS
@@ -89,11 +89,11 @@ func (s *Service) Issuers() *x509.CertPool {
 		return nil
 	}
 	st := s.state()
-	source, adminCert := st.Security(s.clients.kind), s.currentCerts().acceptedAsClient
-	if last := s.issuers.Load(); last != nil && last.source == source && last.adminCert == adminCert {
+	source, serverCert := st.Security(s.clients.kind), s.currentCerts().acceptedAsClient
+	if last := s.issuers.Load(); last != nil && last.source == source && last.serverCert == serverCert {
 		return last.pool
 	}
-	hints := &issuerHints{source: source, adminCert: adminCert, pool: x509.NewCertPool()}
+	hints := &issuerHints{source: source, serverCert: serverCert, pool: x509.NewCertPool()}
 	seen, size := map[string]bool{}, 0
 	add := func(name []byte) {
 		if !seen[string(name)] {
@@ -108,8 +108,8 @@ func (s *Service) Issuers() *x509.CertPool {
 	for _, issuer := range s.serving.wellKnown.issuers {
 		add(issuer.RawSubject)
 	}
-	if adminCert != nil {
-		add(adminCert.RawIssuer)
+	if serverCert != nil {
+		add(serverCert.RawIssuer)
 	}
 	if size > issuerHintBytesMax {
 		hints.pool = nil

@@ -60,9 +60,9 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess 
 	if err := checkName(hubAccess.Name); err != nil {
 		return err
 	}
-	st, record := s.state(), hubAccess.Hub.recordName(certificate)
+	st, recordName := s.state(), hubAccess.Hub.recordName(certificate)
 	hubAccess.Thumbprint, hubAccess.Certificate = cert.Thumbprint(certificate), certificate.Raw
-	put := s.sinks.put(record, hubAccess)
+	put := s.sinks.put(recordName, hubAccess)
 	if len(put.Value) > hubAccessBytesMax {
 		return fault.Errorf(fault.Invalid,
 			"the certificate and the paths take more than %d KiB: use prefixes such as orders/*",
@@ -74,7 +74,7 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess 
 		switch {
 		case !hubs[r.value.Hub]:
 			changes = append(changes, s.sinks.remove(name))
-		case r.value.Hub.DatabaseID == hubAccess.Hub.DatabaseID && name != record:
+		case r.value.Hub.DatabaseID == hubAccess.Hub.DatabaseID && name != recordName:
 			countInDatabase++
 		}
 	}

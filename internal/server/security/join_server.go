@@ -172,12 +172,12 @@ func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	if err != nil {
 		return err
 	}
-	sealed := s.clusterKey.Load()
-	key := slices.Clone(sealed.Open()[:])
-	sealed.Close()
-	defer clear(key)
+	clusterKey := s.clusterKey.Load()
+	keyBytes := slices.Clone(clusterKey.Open()[:])
+	clusterKey.Close()
+	defer clear(keyBytes)
 	return join.Send(conn, join.Admitted{
-		Chain: rawCertificates(chain), Authorities: rawCertificates(s.currentTrust().authorities), ClusterKey: key,
+		Chain: rawCertificates(chain), Authorities: rawCertificates(s.currentTrust().authorities), ClusterKey: keyBytes,
 	})
 }
 

@@ -55,7 +55,7 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	token, now := join.NewToken(ca), s.opts.Now()
 	t.ID, t.NotAfter = token.Hash()[:tokenIDLength], now.Add(validFor).UTC()
 	changes := s.tokenRemovals(func(old JoinToken) bool { return now.Sub(old.NotAfter) > expiredTokenRetention })
-	return t, token.Text(), s.applyChanges(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
+	return t, token.Text(), s.applyChanges(ctx, "", append(changes, s.joinTokens.put(token.Hash(), t))...)
 }
 
 // JoinCommand returns the shell command that starts a node and joins it to the node at url.
@@ -68,7 +68,7 @@ func JoinCommand(url, token string) string {
 
 // JoinTokens returns the tokens that have not expired, latest expiration first.
 func (s *Service) JoinTokens() (list []JoinToken) {
-	for _, r := range s.tokens.rows(s.state()) {
+	for _, r := range s.joinTokens.rows(s.state()) {
 		if s.opts.Now().Before(r.value.NotAfter) {
 			list = append(list, r.value)
 		}
@@ -91,9 +91,9 @@ func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 
 // tokenRemovals returns the changes that remove the join tokens for which match returns true.
 func (s *Service) tokenRemovals(match func(JoinToken) bool) (changes []state.SecurityChange) {
-	for hash, r := range s.tokens.rows(s.state()) {
+	for hash, r := range s.joinTokens.rows(s.state()) {
 		if match(r.value) {
-			changes = append(changes, s.tokens.remove(hash))
+			changes = append(changes, s.joinTokens.remove(hash))
 		}
 	}
 	return changes
@@ -111,7 +111,7 @@ type joinCandidate struct {
 // used the token before and has not been removed since.
 func (s *Service) checkToken(candidate joinCandidate) (r row[JoinToken], isRetry bool, err error) {
 	st := s.state()
-	r, ok := s.tokens.rows(st)[candidate.token.Hash()]
+	r, ok := s.joinTokens.rows(st)[candidate.token.Hash()]
 	t := &r.value
 	isRetry = slices.Contains(t.UsedBy, candidate.keyHash) &&
 		!slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == candidate.instance })
@@ -135,7 +135,7 @@ func (s *Service) useToken(ctx context.Context, candidate joinCandidate) (JoinTo
 			return r.value, err
 		}
 		r.value.UsedBy = append(slices.Clip(r.value.UsedBy), candidate.keyHash)
-		err = s.applyChanges(ctx, "", s.tokens.put(candidate.token.Hash(), r.value).IfEtag(r.etag))
+		err = s.applyChanges(ctx, "", s.joinTokens.put(candidate.token.Hash(), r.value).IfEtag(r.etag))
 		if _, conflict := errors.AsType[*state.SecurityConflictError](err); !conflict {
 			return r.value, err
 		}

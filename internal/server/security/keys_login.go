@@ -45,15 +45,15 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	if err != nil {
 		return nil, caller, err
 	}
-	key, caller, err := s.completeLogin(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
+	secrets, caller, err := s.completeLogin(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
 	if err != nil {
 		return nil, caller, err
 	}
 	if err := s.checkOrigin(origin); err != nil {
 		return nil, caller, err
 	}
-	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(bearerTokenLifetime), key.tokenSecret)
-	if response, err = request.Respond(token, bearerTokenLifetime, key.proof); err != nil {
+	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(bearerTokenLifetime), secrets.tokenSecret)
+	if response, err = request.Respond(token, bearerTokenLifetime, secrets.proof); err != nil {
 		return nil, caller, errKeyRefused
 	}
 	return response, caller, nil

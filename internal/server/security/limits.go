@@ -35,7 +35,7 @@ const (
 	dialBackTimeout = 3 * time.Second
 	// crossSignedMax limits the cross-signed certificates in authority.Chain. A client that trusts
 	// only an old CA can still verify the nodes after this many rotations.
-	chainMax = 4
+	crossSignedMax = 4
 	// Nodes start to warn authorityWarnBefore ahead of the CA's expiration, and repeat the warning
 	// every authorityWarnInterval.
 	authorityWarnBefore   = 365 * 24 * time.Hour

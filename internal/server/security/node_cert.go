@@ -145,13 +145,13 @@ func (s *Service) needsRenewal(pair *cert.Pair) bool {
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
 		return true
 	}
-	signer, _, _ := s.signingRecord(st)
-	issuer, known := s.findIssuer(st, leaf)
+	signerName, _, _ := s.signingRecord(st)
+	issuerName, known := s.findIssuer(st, leaf)
 	if !known {
 		return s.opts.Cluster.IsAlone() // a node that is alone will never learn of that CA
 	}
 	isMissingHost := func(host string) bool { return leaf.VerifyHostname(host) != nil }
-	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)
+	return issuerName != signerName || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)
 }
 
 // issueNode issues a node certificate, and returns it followed by its chain.

@@ -73,7 +73,7 @@ func (s *Service) Nodes() []NodeStatus { return s.nodeStatuses(s.state()) }
 // nodeStatuses returns the certificate status of each node in st. If a node has several admission
 // records, the one that was written last counts.
 func (s *Service) nodeStatuses(st *state.State) (list []NodeStatus) {
-	signer, _, _ := s.signingRecord(st)
+	signerName, _, _ := s.signingRecord(st)
 	newest := map[uint64]row[admission]{}
 	for _, r := range s.admissions.rows(st) {
 		if r.etag > newest[r.value.RaftID].etag {
@@ -84,7 +84,7 @@ func (s *Service) nodeStatuses(st *state.State) (list []NodeStatus) {
 		a := newest[n.ID()].value
 		list = append(list, NodeStatus{
 			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter,
-			Current: signer != "" && a.Authority == signer, isVoter: n.Role == state.Member,
+			Current: signerName != "" && a.Authority == signerName, isVoter: n.Role == state.Member,
 		})
 	}
 	return list
@@ -136,7 +136,7 @@ func (s *Service) RotateNow(ctx context.Context) error {
 		return err
 	}
 	st := s.awaitRenewals(ctx)
-	if tags, votersNotRenewed := s.nodesNotRenewed(st); 2*votersNotRenewed >= st.Voters() {
+	if tags, votersNotRenewed := s.nodesNotRenewed(st); 2*votersNotRenewed >= st.VoterCount() {
 		return fault.Errorf(fault.Invalid,
 			"the old authority is still trusted, because the cluster would lose its majority without node %s:"+
 				" check its log, and rotate again",
@@ -164,7 +164,7 @@ func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChan
 		return err
 	}
 	chain := slices.Concat([][]byte{crossSigned.Raw}, old.value.Chain)
-	signerChange, err := s.putSigner(next, chain[:min(len(chain), chainMax)])
+	signerChange, err := s.putSigner(next, chain[:min(len(chain), crossSignedMax)])
 	if err != nil {
 		return err
 	}

@@ -56,13 +56,13 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 // identifies the database that they belong to, or the server; UnsealTaskSecrets can only decrypt
 // them if it is given the same string. The label says "backup task" for all kinds of tasks, and
 // cannot change, because stored secrets depend on it.
-func (s *Service) SealTaskSecrets(owner string, plain []byte) ([]byte, error) {
-	return s.seal("backup task of "+owner, plain)
+func (s *Service) SealTaskSecrets(scope string, plain []byte) ([]byte, error) {
+	return s.seal("backup task of "+scope, plain)
 }
 
 // UnsealTaskSecrets decrypts the result of SealTaskSecrets.
-func (s *Service) UnsealTaskSecrets(owner string, sealed []byte) ([]byte, error) {
-	return s.unseal("backup task of "+owner, sealed)
+func (s *Service) UnsealTaskSecrets(scope string, sealed []byte) ([]byte, error) {
+	return s.unseal("backup task of "+scope, sealed)
 }
 
 func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {

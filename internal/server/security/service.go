@@ -53,7 +53,7 @@ type Service struct {
 
 	authorities      table[authority] // by key hash
 	admissions       table[admission] // by admissionName
-	tokens           table[JoinToken] // by token hash
+	joinTokens       table[JoinToken] // by token hash
 	createdAuthority bool             // see CreatedAuthority
 
 	filesMu          sync.Mutex // held while the node's credentials are replaced
@@ -76,7 +76,7 @@ type Service struct {
 // to join a cluster, it creates the CA and the first administrator.
 func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{opts: o}
-	s.authorities.kind, s.admissions.kind, s.tokens.kind = authorityKind, "admission", "join token"
+	s.authorities.kind, s.admissions.kind, s.joinTokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
 	for _, step := range []func(context.Context) error{s.openServing, s.openNode, s.startServing} {

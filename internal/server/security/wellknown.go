@@ -16,7 +16,7 @@ import (
 
 const (
 	// clientChainMax limits how many certificates of a client's chain are examined.
-	chainLengthMax = 5
+	clientChainMax = 5
 	// The result of a signature verification is cached for verifyCacheTTL, so that it is not
 	// repeated for every request.
 	verifyCacheTTL, verifyCacheEntriesMax = time.Minute, 1024
@@ -70,7 +70,7 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 	case len(thumbprints) > 0 &&
 		(slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
 		return access.ClusterAdmin
-	case len(s.serving.wellKnown.issuers) > 0 && s.hasWellKnownIssuer(chain[:min(len(chain), chainLengthMax)]):
+	case len(s.serving.wellKnown.issuers) > 0 && s.hasWellKnownIssuer(chain[:min(len(chain), clientChainMax)]):
 		return access.ClusterAdmin
 	}
 	return ""

@@ -95,13 +95,13 @@ func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 		return err
 	})
 	// The query is parsed on demand, because most subscriptions are idle or run on other nodes.
-	source := sync.OnceValues(func() (feed.Source, error) { return feedSource(def) })
+	parseSource := sync.OnceValues(func() (feed.Source, error) { return feedSource(def) })
 	plan.Lag = func(position string) (job.Lag, error) {
-		from, err := source()
+		parsedSource, err := parseSource()
 		if err != nil {
 			return job.Lag{}, err
 		}
-		lag, err := feed.MeasureLag(o.DB, from, position)
+		lag, err := feed.MeasureLag(o.DB, parsedSource, position)
 		return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 	}
 	return plan

@@ -22,7 +22,7 @@ const (
 
 // secretsScope returns the string that binds secrets sealed with the cluster key to one database,
 // so that they cannot be opened as the secrets of another. d is nil for a server-wide task.
-func secretsOwner(d *state.Database) string {
+func secretsScope(d *state.Database) string {
 	if d == nil {
 		return "all databases"
 	}
@@ -37,7 +37,7 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	defer clear(plain)
 	switch {
 	case s.security != nil:
-		sealed, err := s.security.SealTaskSecrets(secretsOwner(d), plain)
+		sealed, err := s.security.SealTaskSecrets(secretsScope(d), plain)
 		return append([]byte{sealedWithClusterKey}, sealed...), err
 	case d == nil || !d.Encrypted:
 		return append([]byte{storedAsPlaintext}, plain...), nil
@@ -79,7 +79,7 @@ func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[str
 	case format == storedAsPlaintext:
 		plain = append(plain, sealed...)
 	case format == sealedWithClusterKey && s.security != nil:
-		plain, err = s.security.UnsealTaskSecrets(secretsOwner(d), sealed)
+		plain, err = s.security.UnsealTaskSecrets(secretsScope(d), sealed)
 	case format == sealedWithDatabaseKey && d != nil:
 		plain, err = s.openWithDatabaseKey(d, sealed)
 	default:

@@ -115,13 +115,13 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 
 // truncate removes all entries but the first keptCount, which must be at least 1. The page must
 // have no gaps. truncate returns false if one of the removed entries is malformed.
-func (n node) truncate(from int) bool {
-	for i := from; i < n.slotCount(); i++ {
+func (n node) truncate(keptCount int) bool {
+	for i := keptCount; i < n.slotCount(); i++ {
 		if !n.releaseEntry(i) {
 			return false
 		}
 	}
-	page.SetLower(n, slotOff(from))
+	page.SetLower(n, slotOff(keptCount))
 	return true
 }
 

@@ -89,8 +89,8 @@ func (n fixedNode) setChild(i int, no page.No) {
 // search returns the index of the first entry whose key is at least key, and whether that entry's
 // key equals key. It considers only the entries whose index is at least minIndex. It has a fast
 // path for keys greater than all others.
-func (n fixedNode) search(from int, key uint64) (i int, found bool) {
-	lo, hi := from, n.count()
+func (n fixedNode) search(minIndex int, key uint64) (i int, found bool) {
+	lo, hi := minIndex, n.count()
 	if hi > lo && n.key(hi-1) < key {
 		return hi, false
 	}
@@ -134,13 +134,13 @@ func (n fixedNode) remove(i int) {
 
 // moveTail moves all entries of n but the first keptCount to the front of dst, which must have
 // space for them.
-func (n fixedNode) moveTail(from int, dst fixedNode) {
-	count, moved, dstCount := n.count(), n.count()-from, dst.count()
+func (n fixedNode) moveTail(keptCount int, dst fixedNode) {
+	count, moved, dstCount := n.count(), n.count()-keptCount, dst.count()
 	copy(dst.page[fixedKeyOff(moved):fixedKeyOff(dstCount+moved)], dst.page[fixedKeyOff(0):])
 	copy(dst.page[dst.valueOff(moved):dst.valueOff(dstCount+moved)], dst.page[dst.valueOff(0):])
-	copy(dst.page[fixedKeyOff(0):], n.page[fixedKeyOff(from):fixedKeyOff(count)])
-	copy(dst.page[dst.valueOff(0):], n.page[n.valueOff(from):n.valueOff(count)])
-	n.setCount(from)
+	copy(dst.page[fixedKeyOff(0):], n.page[fixedKeyOff(keptCount):fixedKeyOff(count)])
+	copy(dst.page[dst.valueOff(0):], n.page[n.valueOff(keptCount):n.valueOff(count)])
+	n.setCount(keptCount)
 	dst.setCount(dstCount + moved)
 }
 

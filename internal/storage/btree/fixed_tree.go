@@ -175,7 +175,7 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 
 // growRoot creates a new root with two children: the old root, and page rightNo, which was split
 // off from it. sep is the first key of page rightNo.
-func (t *FixedTree) growRoot(sep uint64, right page.No) error {
+func (t *FixedTree) growRoot(sep uint64, rightNo page.No) error {
 	no, n, err := t.newPage(page.FixedBranch)
 	if err != nil {
 		return err
@@ -184,7 +184,7 @@ func (t *FixedTree) growRoot(sep uint64, right page.No) error {
 	n.setKey(0, 0)
 	n.setChild(0, t.state.Root)
 	n.setKey(1, sep)
-	n.setChild(1, right)
+	n.setChild(1, rightNo)
 	t.state.Root = no
 	t.state.Depth++
 	return nil

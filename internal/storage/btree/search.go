@@ -17,11 +17,11 @@ import (
 // stored in key order. narrowByHeads therefore loads several heads at once, so that the misses
 // overlap. If the remaining keys share a prefix, the search repeats with the eight bytes after that
 // prefix. A binary search on full keys decides between the entries that are left.
-func (n node) search(from int, key []byte) (i int, found, ok bool) {
-	if n.slotCount()-from <= smallSearchMax {
-		return n.bisect(from, n.slotCount(), key)
+func (n node) search(minIndex int, key []byte) (i int, found, ok bool) {
+	if n.slotCount()-minIndex <= smallSearchMax {
+		return n.bisect(minIndex, n.slotCount(), key)
 	}
-	lo, hi := n.narrowByHeads(from, n.slotCount(), 0, keyHead(key))
+	lo, hi := n.narrowByHeads(minIndex, n.slotCount(), 0, keyHead(key))
 	for skip := 0; hi-lo > 1; {
 		common, order, ok := n.commonPrefix(lo, hi, key)
 		switch {

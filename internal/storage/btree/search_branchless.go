@@ -25,18 +25,18 @@ type branchlessSearch struct {
 
 // begin starts a search for key among the entries of n whose index is at least minIndex. It returns
 // false if an entry is malformed.
-func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
+func (s *branchlessSearch) begin(n node, minIndex int, key []byte) (ok bool) {
 	count := n.slotCount()
-	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0
-	if count-from <= smallSearchMax {
+	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), minIndex, 0
+	if count-minIndex <= smallSearchMax {
 		return true
 	}
-	skip, order, ok := n.commonPrefix(from, count, key)
+	skip, order, ok := n.commonPrefix(minIndex, count, key)
 	switch {
 	case order < 0:
 		s.lo = count
 	case order == 0 && ok:
-		s.skip, s.wantHead, s.remaining = skip, keyHead(key[skip:]), count-from
+		s.skip, s.wantHead, s.remaining = skip, keyHead(key[skip:]), count-minIndex
 	}
 	return ok
 }

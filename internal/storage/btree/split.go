@@ -180,7 +180,7 @@ func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
 
 // parentEntry returns the parent's entry for the new page rightNo: the separator key at index
 // leftCount, and the page number.
-func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
+func (t *Tree) parentEntry(s splitter, leftCount int, rightNo page.No) entry {
 	t.bufferIndex = 1 - t.bufferIndex
 	last, _ := s.entry(leftCount - 1) // splitPoint and splitOff have already validated these two entries
 	first, _ := s.entry(leftCount)
@@ -190,7 +190,7 @@ func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
 	}
 	key = append(t.keyBuffers[t.bufferIndex][:0], key...)
 	child := t.childBuffers[t.bufferIndex][:]
-	binary.LittleEndian.PutUint64(child, uint64(right))
+	binary.LittleEndian.PutUint64(child, uint64(rightNo))
 	return entry{key: key, value: child}
 }
 

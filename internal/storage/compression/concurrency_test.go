@@ -182,8 +182,8 @@ func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
 	if err := second.tx.Commit(); err == nil {
 		t.Fatal("the second commit succeeded although the commit that it builds on failed")
 	}
-	first.session.Drop()
-	second.session.Drop()
+	first.session.Discard()
+	second.session.Discard()
 	disk.SetSizeBytesMax(0)
 
 	s.check(t)

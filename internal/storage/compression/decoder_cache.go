@@ -15,8 +15,8 @@ import (
 // When the cache is full, it evicts with the clock algorithm (Corbató, "A Paging Experiment with
 // the Multics System", 1968). An evicted decoder remains usable by callers that already have it.
 type decoderCache struct {
-	current atomic.Pointer[map[uint32]*cachedDecoder]
-	mu      sync.Mutex // held to replace the map
+	byID atomic.Pointer[map[uint32]*cachedDecoder]
+	mu   sync.Mutex // held to replace the map
 }
 
 type cachedDecoder struct {
@@ -30,13 +30,13 @@ type cachedDecoder struct {
 
 // init initializes the cache with the decoder for values without a dictionary, which is never
 // evicted.
-func (c *decoderCache) init(plain *zdict.Decoder) {
-	c.current.Store(&map[uint32]*cachedDecoder{0: {decoder: plain}})
+func (c *decoderCache) init(noDictionary *zdict.Decoder) {
+	c.byID.Store(&map[uint32]*cachedDecoder{0: {decoder: noDictionary}})
 }
 
 // get returns the decoder for id, or nil if it is not cached.
 func (c *decoderCache) get(id uint32) *cachedDecoder {
-	cached := (*c.current.Load())[id]
+	cached := (*c.byID.Load())[id]
 	if cached != nil && !cached.recentlyUsed.Load() { // load first, to avoid contended writes to the cache line
 		cached.recentlyUsed.Store(true)
 	}
@@ -47,7 +47,7 @@ func (c *decoderCache) get(id uint32) *cachedDecoder {
 func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	next := maps.Clone(*c.current.Load())
+	next := maps.Clone(*c.byID.Load())
 	if next[id] != nil {
 		return
 	}
@@ -56,7 +56,7 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 		evict(next)
 	}
 	next[id] = d
-	c.current.Store(&next)
+	c.byID.Store(&next)
 }
 
 // evict removes the first decoder that it finds whose recentlyUsed flag is not set, and clears the

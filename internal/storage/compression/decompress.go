@@ -81,15 +81,15 @@ func lookupRegistered(tx storage.Tx, id uint32) (d zdict.Dictionary, registeredT
 // loadFromCopies looks for a dictionary in the copies, after reading the registry has failed with
 // registryErr. The transaction ID that it returns is always 0, because the copies do not record
 // which transaction registered a dictionary.
-func (s *Service) loadFromCopies(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
+func (s *Service) loadFromCopies(id uint32, registryErr error) (zdict.Dictionary, storage.TxID, error) {
 	copies, err := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	for _, d := range copies.Dictionaries {
 		if d.ID == id {
-			s.opts.Logger.Warn("dictionary read from a copy", "dir", s.opts.Dir, "dictionary", id, "err", cause)
+			s.opts.Logger.Warn("dictionary read from a copy", "dir", s.opts.Dir, "dictionary", id, "err", registryErr)
 			return d, 0, nil
 		}
 	}
-	return zdict.Dictionary{}, 0, errors.Join(cause, err)
+	return zdict.Dictionary{}, 0, errors.Join(registryErr, err)
 }
 
 // uncommittedDecoder returns the decoder for a dictionary that the calling transaction has

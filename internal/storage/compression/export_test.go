@@ -20,7 +20,7 @@ const (
 func (s *Service) CachedCoders() (decoders, encoders int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(*s.decoders.current.Load()), len(s.encoders)
+	return len(*s.decoders.byID.Load()), len(s.encoders)
 }
 
 // EncoderCount returns how many encoders the session holds.

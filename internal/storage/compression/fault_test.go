@@ -90,7 +90,7 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	if err := w.tx.Commit(); !errors.As(err, &full) {
 		t.Fatalf("commit on a full disk = %v, want *DiskFullError", err)
 	}
-	w.session.Drop()
+	w.session.Discard()
 	disk.SetSizeBytesMax(0)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
 	if s.dictionaryID(t, "newa0") != 1 {

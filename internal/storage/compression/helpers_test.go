@@ -124,7 +124,7 @@ func (w *writeTx) commit(t tester) {
 
 func (w *writeTx) rollback() {
 	w.writing = nil
-	w.session.Drop()
+	w.session.Discard()
 	w.tx.Rollback()
 }
 

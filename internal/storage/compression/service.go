@@ -49,11 +49,11 @@ type candidate struct {
 func Open(opts Options) (*Service, error) {
 	opts = opts.withDefaults()
 	s := &Service{opts: opts, monitors: map[string]*monitor{}, candidates: map[string]*candidate{}}
-	plain, err := zdict.NewDecoder(nil, s.decoderOptions())
+	noDictionary, err := zdict.NewDecoder(nil, s.decoderOptions())
 	if err != nil {
 		return nil, err
 	}
-	s.decoders.init(plain)
+	s.decoders.init(noDictionary)
 	if err := s.openCopies(); err != nil {
 		return nil, fmt.Errorf("open dictionaries of %q: %w", opts.Dir, err)
 	}

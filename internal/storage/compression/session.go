@@ -103,7 +103,7 @@ func (s *Session) Committed() {
 
 // Discard ends the session and discards its samples and ratios. It does nothing after Committed or
 // Discard.
-func (s *Session) Drop() {
+func (s *Session) Discard() {
 	if !s.ended {
 		s.end()
 	}

@@ -11,10 +11,10 @@ import (
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
 // may be rolled back.
-func (s *Service) pendingCandidate(name string, current uint32) *candidate {
+func (s *Service) pendingCandidate(name string, currentID uint32) *candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.candidates[name]; c != nil && c.replaces == current {
+	if c := s.candidates[name]; c != nil && c.replaces == currentID {
 		return c
 	}
 	return nil

@@ -36,9 +36,9 @@ func TestCompress_UsesTrainedDictionary(t *testing.T) {
 	s.reopen(t)
 	s.wantValues(t, all)
 	s.view(t, func(tx *storage.ReadTx) {
-		plainBytes, dictionaryBytes := len(storedValue(t, tx, "olda0")), len(storedValue(t, tx, "newa0"))
-		if dictionaryBytes*2 > plainBytes {
-			t.Errorf("%d bytes with the dictionary, %d without, want at most half", dictionaryBytes, plainBytes)
+		noDictionaryBytes, dictionaryBytes := len(storedValue(t, tx, "olda0")), len(storedValue(t, tx, "newa0"))
+		if dictionaryBytes*2 > noDictionaryBytes {
+			t.Errorf("%d bytes with the dictionary, %d without, want at most half", dictionaryBytes, noDictionaryBytes)
 		}
 		var dump strings.Builder
 		if err := compression.Dump(&dump, tx); err != nil {

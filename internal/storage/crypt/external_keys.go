@@ -34,7 +34,7 @@ func NewExternalKeys(databaseKey *[KeyBytes]byte, databaseID string) *ExternalKe
 	hkdfExtract(&extracted, []byte(databaseID), databaseKey[:])
 	k := new(ExternalKeys)
 	hkdfExpand(&k.nameTagKey, &extracted, nameTagInfo)
-	hkdfExpand(&k.nameCipherKey, &extracted, nameTextInfo)
+	hkdfExpand(&k.nameCipherKey, &extracted, nameCipherInfo)
 	hkdfExpand(&k.valueKey, &extracted, valueInfo)
 	return k
 }

@@ -67,36 +67,36 @@ func TestExternalKeys_DetectTampering(t *testing.T) {
 	keys := newExternalKeys(t, key, "an id")
 	for _, length := range []int{0, 1, 15, 64, 65, 1000} {
 		plain := sequentialBytes(length, 3)
-		name, value := keys.AppendName(nil, plain), keys.AppendValue(nil, plain, &nonce, []byte("name"))
-		if got, ok := keys.OpenName([]byte("x"), name); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
+		sealedName, sealedValue := keys.AppendName(nil, plain), keys.AppendValue(nil, plain, &nonce, []byte("name"))
+		if got, ok := keys.OpenName([]byte("x"), sealedName); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
 			t.Errorf("OpenName for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
-		if got, ok := keys.OpenValue([]byte("x"), value, []byte("name")); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
+		if got, ok := keys.OpenValue([]byte("x"), sealedValue, []byte("name")); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
 			t.Errorf("OpenValue for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
 	}
-	name, value := keys.AppendName(nil, []byte("users/1")), keys.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
-	wantRejected := func(caseName string, keys *crypt.ExternalKeys, name, value, associated []byte) {
+	sealedName, sealedValue := keys.AppendName(nil, []byte("users/1")), keys.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
+	wantRejected := func(caseName string, keys *crypt.ExternalKeys, sealedName, sealedValue, associated []byte) {
 		t.Helper()
-		if got, ok := keys.OpenName([]byte("x"), name); name != nil && (ok || string(got) != "x") {
+		if got, ok := keys.OpenName([]byte("x"), sealedName); sealedName != nil && (ok || string(got) != "x") {
 			t.Errorf("%s: OpenName = %q, want failure with dst unchanged", caseName, got)
 		}
-		if got, ok := keys.OpenValue([]byte("x"), value, associated); value != nil && (ok || string(got) != "x") {
+		if got, ok := keys.OpenValue([]byte("x"), sealedValue, associated); sealedValue != nil && (ok || string(got) != "x") {
 			t.Errorf("%s: OpenValue = %q, want failure with dst unchanged", caseName, got)
 		}
 	}
-	wantRejected("another key", newExternalKeys(t, [32]byte(sequentialBytes(32, 2)), "an id"), name, value, []byte("name"))
-	wantRejected("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
-	wantRejected("other associated data", keys, nil, value, []byte("eman"))
-	wantRejected("too short", keys, name[:15], value[:39], []byte("name"))
-	wantRejected("truncated", keys, name[:len(name)-1], value[:len(value)-1], []byte("name"))
-	for bit := range len(name) * 8 {
-		changed := slices.Clone(name)
+	wantRejected("another key", newExternalKeys(t, [32]byte(sequentialBytes(32, 2)), "an id"), sealedName, sealedValue, []byte("name"))
+	wantRejected("another database", newExternalKeys(t, key, "no id"), sealedName, sealedValue, []byte("name"))
+	wantRejected("other associated data", keys, nil, sealedValue, []byte("eman"))
+	wantRejected("too short", keys, sealedName[:15], sealedValue[:39], []byte("name"))
+	wantRejected("truncated", keys, sealedName[:len(sealedName)-1], sealedValue[:len(sealedValue)-1], []byte("name"))
+	for bit := range len(sealedName) * 8 {
+		changed := slices.Clone(sealedName)
 		changed[bit/8] ^= 1 << (bit % 8)
 		wantRejected("a flipped bit", keys, changed, nil, nil)
 	}
-	for bit := range len(value) * 8 {
-		changed := slices.Clone(value)
+	for bit := range len(sealedValue) * 8 {
+		changed := slices.Clone(sealedValue)
 		changed[bit/8] ^= 1 << (bit % 8)
 		wantRejected("a flipped bit", keys, nil, changed, []byte("name"))
 	}

@@ -31,7 +31,7 @@ const (
 
 // HKDF info strings for ExternalKeys.
 const (
-	nameTagInfo  = "rookery outside name tag 1"
-	nameTextInfo = "rookery outside name text 1"
-	valueInfo    = "rookery outside value 1"
+	nameTagInfo    = "rookery outside name tag 1"
+	nameCipherInfo = "rookery outside name text 1"
+	valueInfo      = "rookery outside value 1"
 )

@@ -110,13 +110,13 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 // open decrypts ciphertext into dst with the key that d derives for number. dst has the same length
 // as ciphertext, and may be the same memory. If authentication fails, open zeroes dst and returns
 // false.
-func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associated []byte) bool {
+func (k *Keys) open(d *deriver, number uint64, dst, ciphertext, tag, nonce, associated []byte) bool {
 	wipeStack()
 	defer wipeStack()
-	s := getScratch(len(sealed))
+	s := getScratch(len(ciphertext))
 	defer putScratch(s)
 	copy(s.nonce[:], nonce)
-	s.sealed = append(append(s.sealed[:0], sealed...), tag...)
+	s.sealed = append(append(s.sealed[:0], ciphertext...), tag...)
 	aead := k.deriveAEAD(s, d, number)
 	defer k.aeadEraser.erase(aead)
 	_, err := aead.Open(dst[:0], s.nonce[:], s.sealed, associated)

@@ -74,17 +74,17 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	rng, entropy := rand.New(rand.NewPCG(seed, 0)), newRandom(seed)
 	// For each write, the hash of its page number and nonce. Ten million 64-bit hashes collide by
 	// accident once in 370,000 test runs.
-	seals := make([]uint64, 0, writes)
-	nextPage, backupPage := uint64(1), uint64(1)
+	writeHashes := make([]uint64, 0, writes)
+	position, backupPosition := uint64(1), uint64(1)
 	nonces, openCount := crypt.NewNonces(entropy), 1
-	for len(seals) < writes {
+	for len(writeHashes) < writes {
 		if openCount < opens && rng.IntN(writes/opens) < 4 {
 			nonces, openCount = crypt.NewNonces(entropy), openCount+1
 			switch rng.IntN(10) {
 			case 0: // restore a backup
-				nextPage = backupPage
+				position = backupPosition
 			case 1:
-				backupPage = nextPage
+				backupPosition = position
 			}
 		}
 		nonce, err := nonces.Next()
@@ -94,20 +94,20 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		// One flush writes up to six consecutive pages. position is the next page to write, in
 		// quarters of a page. It steps back a little after each flush, so that later flushes write
 		// some pages again.
-		for range min(1+rng.IntN(6), writes-len(seals)) {
-			var seal [20]byte
-			binary.LittleEndian.PutUint64(seal[:], nextPage/4)
-			copy(seal[8:], nonce[:])
-			seals = append(seals, xxh3.Hash(seal[:]))
-			nextPage += 4
+		for range min(1+rng.IntN(6), writes-len(writeHashes)) {
+			var pageAndNonce [20]byte
+			binary.LittleEndian.PutUint64(pageAndNonce[:], position/4)
+			copy(pageAndNonce[8:], nonce[:])
+			writeHashes = append(writeHashes, xxh3.Hash(pageAndNonce[:]))
+			position += 4
 		}
-		nextPage -= uint64(rng.IntN(8))
+		position -= uint64(rng.IntN(8))
 	}
 	if openCount < opens*9/10 {
 		t.Errorf("simulated only %d of %d opens, want at least nine tenths", openCount, opens)
 	}
-	slices.Sort(seals)
-	if distinct := len(slices.Compact(seals)); distinct != writes {
+	slices.Sort(writeHashes)
+	if distinct := len(slices.Compact(writeHashes)); distinct != writes {
 		t.Errorf("%d of %d page writes used a nonce again", writes-distinct, writes)
 	}
 }

@@ -45,17 +45,17 @@ func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
 // Unwrap must fail if any bit of any input is flipped. The input that is labeled "name" is the
 // associated data.
 func TestUnwrap_DetectsEveryFlippedBit(t *testing.T) {
-	master, key, nonce, name := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50)), []byte("name")
-	wrapped := crypt.AppendWrapped(nil, &master, &key, &nonce, name)
+	master, key, nonce, associated := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50)), []byte("name")
+	wrapped := crypt.AppendWrapped(nil, &master, &key, &nonce, associated)
 	unwrap := func() bool {
 		got := [32]byte(sequentialBytes(32, 7))
-		ok := crypt.Unwrap(&got, &master, &nonce, slices.Clone(wrapped), name)
+		ok := crypt.Unwrap(&got, &master, &nonce, slices.Clone(wrapped), associated)
 		if ok && got != key || !ok && got != [32]byte{} {
 			t.Errorf("Unwrap = %v with key %x, want the key on success and zeros on failure", ok, got)
 		}
 		return ok
 	}
-	for partName, part := range map[string][]byte{"master": master[:], "nonce": nonce[:], "wrapped": wrapped, "name": name} {
+	for partName, part := range map[string][]byte{"master": master[:], "nonce": nonce[:], "wrapped": wrapped, "name": associated} {
 		for bit := range len(part) * 8 {
 			part[bit/8] ^= 1 << (bit % 8)
 			if unwrap() {

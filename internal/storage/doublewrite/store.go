@@ -256,12 +256,12 @@ func (s *Store) scan() error {
 // indexed image. The file with the newest batch becomes the current one.
 func (s *Store) scanFile(i int, newestTx map[page.No]uint64) error {
 	f := &s.files[i]
-	size, err := f.file.Size()
+	fileBytes, err := f.file.Size()
 	if err != nil {
 		return err
 	}
 	for {
-		b, err := s.readBatch(f.file, f.off, size)
+		b, err := s.readBatch(f.file, f.off, fileBytes)
 		if err != nil {
 			return err
 		}
@@ -295,9 +295,9 @@ type decodedBatch struct {
 // of this environment, it returns the zero decodedBatch and no error. A batch in a newer format,
 // whose magic differs from imagesMagic only by a higher last digit, causes the error of
 // Options.NewerFormat.
-func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
+func (s *Store) readBatch(f vfs.File, off, fileBytes int64) (decodedBatch, error) {
 	var head [headerBytes]byte
-	if size-off < page.SizeBytes {
+	if fileBytes-off < page.SizeBytes {
 		return decodedBatch{}, nil
 	}
 	if _, err := f.ReadAt(head[:], off); err != nil {
@@ -308,7 +308,7 @@ func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 	if magic != imagesMagic && !newerVersion || !newerVersion && [16]byte(head[envOff:envOff+16]) != s.opts.EnvID {
 		return decodedBatch{}, nil
 	}
-	batch, err := s.readBatchBody(f, head[:], off, size)
+	batch, err := s.readBatchBody(f, head[:], off, fileBytes)
 	if !newerVersion || err != nil {
 		return batch, err
 	}
@@ -319,10 +319,10 @@ func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 }
 
 // readBatchBody reads and decodes the whole batch whose header is head.
-func (s *Store) readBatchBody(f vfs.File, head []byte, off, size int64) (decodedBatch, error) {
+func (s *Store) readBatchBody(f vfs.File, head []byte, off, fileBytes int64) (decodedBatch, error) {
 	count := binary.LittleEndian.Uint32(head[countOff:])
 	bytes := binary.LittleEndian.Uint64(head[bytesOff:])
-	if uint64(count)*page.SizeBytes > bytes || bytes > uint64(size-off) || int64(dataOff(int(count))) > size-off-int64(bytes) {
+	if uint64(count)*page.SizeBytes > bytes || bytes > uint64(fileBytes-off) || int64(dataOff(int(count))) > fileBytes-off-int64(bytes) {
 		return decodedBatch{}, nil
 	}
 	encoded := make([]byte, dataOff(int(count))+int(bytes))

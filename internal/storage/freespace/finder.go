@@ -109,10 +109,10 @@ func runStarts(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0
 	}
-	for length := 1; length < n; {
-		step := min(length, n-length)
+	for k := 1; k < n; {
+		step := min(k, n-k)
 		free &= free >> step
-		length += step
+		k += step
 	}
 	return free
 }

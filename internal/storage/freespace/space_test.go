@@ -163,7 +163,7 @@ func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 // old span must still be allocated later, although Hints had recorded that it has no free page.
 func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	s, pages := newSpace(t)
-	const second = freespace.FirstPage + freespace.SpanPages
+	const secondBitmap = freespace.FirstPage + freespace.SpanPages
 	// This allocation makes Hints record that the first span has no free page below NextPage.
 	if got := mustAlloc(t, s, 1, 0); got != 3 {
 		t.Fatalf("got page %d, want 3", got)
@@ -171,21 +171,21 @@ func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	if got := mustAlloc(t, s, freespace.RunPagesMax-11, 0); got != 4 {
 		t.Fatalf("got page %d, want 4", got)
 	}
-	if got, want := mustAlloc(t, s, 11, 0), second+1; got != want { // only ten pages remain in the first span
+	if got, want := mustAlloc(t, s, 11, 0), secondBitmap+1; got != want { // only ten pages remain in the first span
 		t.Errorf("got page %d, want %d", got, want)
 	}
 	for i := range page.No(10) {
-		if got, want := mustAlloc(t, s, 1, 0), second-10+i; got != want {
+		if got, want := mustAlloc(t, s, 1, 0), secondBitmap-10+i; got != want {
 			t.Errorf("got page %d, want %d", got, want)
 		}
 	}
-	if got, want := mustAlloc(t, s, 1, 0), second+12; got != want {
+	if got, want := mustAlloc(t, s, 1, 0), secondBitmap+12; got != want {
 		t.Errorf("got page %d, want %d", got, want)
 	}
-	if got, want := mustAlloc(t, s, freespace.RunPagesMax, 0), second+freespace.SpanPages+1; got != want {
+	if got, want := mustAlloc(t, s, freespace.RunPagesMax, 0), secondBitmap+freespace.SpanPages+1; got != want {
 		t.Errorf("longest run: got page %d, want %d", got, want)
 	}
-	want := []page.No{freespace.FirstPage, second, second + freespace.SpanPages}
+	want := []page.No{freespace.FirstPage, secondBitmap, secondBitmap + freespace.SpanPages}
 	if diff := cmp.Diff(want, pages.created); diff != "" {
 		t.Errorf("created bitmap pages (- want, + got):\n%s", diff)
 	}
@@ -213,7 +213,7 @@ func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	mustAlloc(t, s, freespace.RunPagesMax, 0)
 	mustAlloc(t, s, 20, 0)
 	mustFree(t, s, 50, 2)
-	const second = freespace.FirstPage + freespace.SpanPages
+	const secondBitmap = freespace.FirstPage + freespace.SpanPages
 	wantRejected := func(no page.No, n int) {
 		t.Helper()
 		err := s.Free(no, n)
@@ -225,9 +225,9 @@ func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	wantRejected(0, 1)
 	wantRejected(1, 1)
 	wantRejected(freespace.FirstPage, 1)
-	wantRejected(second, 1)
-	wantRejected(second-1, 2) // across a span boundary
-	wantRejected(50, 1)       // double free
+	wantRejected(secondBitmap, 1)
+	wantRejected(secondBitmap-1, 2) // across a span boundary
+	wantRejected(50, 1)             // double free
 	wantRejected(49, 2)
 	wantRejected(51, 2)
 	wantRejected(100, 0)

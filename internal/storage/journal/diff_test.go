@@ -128,14 +128,14 @@ func FuzzApplyDiff(f *testing.F) {
 func BenchmarkAppendDiff(b *testing.B) {
 	random := rand.New(rand.NewPCG(1, 2))
 	before := randomPage(random)
-	small := bytes.Clone(before)
-	small[30]++
-	copy(small[4000:4400], make([]byte, 400))
-	other := make([]byte, journal.PageBytes)
-	for i := range other {
-		other[i] = before[i] + 1
+	partlyChanged := bytes.Clone(before)
+	partlyChanged[30]++
+	copy(partlyChanged[4000:4400], make([]byte, 400))
+	allChanged := make([]byte, journal.PageBytes)
+	for i := range allChanged {
+		allChanged[i] = before[i] + 1
 	}
-	for name, after := range map[string][]byte{"same": before, "insert": small, "all": other} {
+	for name, after := range map[string][]byte{"same": before, "insert": partlyChanged, "all": allChanged} {
 		b.Run("change="+name, func(b *testing.B) {
 			b.ReportAllocs()
 			var dst []byte

@@ -42,11 +42,11 @@ type Log struct {
 	// The following fields are used only by Append.
 	current vfs.File
 	// journal number of the current file
-	number   uint64
-	size     int64 // size of current
-	off      int64 // offset of the next record in current
-	prevHash uint64
-	buf      []byte // encoding buffer, aligned for write-through
+	currentNumber uint64
+	size          int64 // size of current
+	off           int64 // offset of the next record in current
+	prevHash      uint64
+	buf           []byte // encoding buffer, aligned for write-through
 }
 
 // AppendResult describes a record that Append has written.
@@ -76,7 +76,7 @@ func Create(opts Options, prevHash uint64) (*Log, error) {
 
 // End returns the position of the next record. A record that does not fit in the current file goes
 // to the start of the next file instead.
-func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
+func (l *Log) End() Position { return Position{Journal: l.currentNumber, Off: l.off} }
 
 // Append writes one record with the changes in payload, and returns once it is durable. It fills in
 // the header's Env, Journal, Prev and Hash.
@@ -101,7 +101,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 			return AppendResult{}, err
 		}
 	}
-	h.Env, h.Journal, h.Prev = l.opts.Env, l.number, l.prevHash
+	h.Env, h.Journal, h.Prev = l.opts.Env, l.currentNumber, l.prevHash
 	hash, err := finishRecord(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
 	if err != nil {
 		return AppendResult{}, err
@@ -133,7 +133,7 @@ func (l *Log) rotate(minBytes int64) error {
 	if l.current != nil {
 		err = l.current.Close()
 	}
-	l.current, l.number, l.size, l.off = next.handle, next.Number, next.SizeBytes, 0
+	l.current, l.currentNumber, l.size, l.off = next.handle, next.Number, next.SizeBytes, 0
 	if err != nil {
 		return &WriteError{At: l.End(), Err: fmt.Errorf("close the journal before: %w", err)}
 	}

@@ -98,21 +98,21 @@ func (r *Rebuilder) finishFile() error {
 // Finish makes the log durable, and arranges its files so that Replay can begin at start. It
 // returns a *DecodeError unless the first record added belongs to env and is the successor of the
 // record that ends at start.
-func (r *Rebuilder) Finish(env EnvID, from Start) error {
+func (r *Rebuilder) Finish(env EnvID, start Start) error {
 	if r.first.Tx != 0 {
-		if err := checkFollows(r.first, env, from); err != nil {
+		if err := checkFollows(r.first, env, start); err != nil {
 			return err
 		}
 	}
 	err := r.finishFile()
 	switch {
 	case err != nil:
-	case r.first.Journal != from.Journal: // Replay requires the starting file to exist, so create it empty
-		if err = r.startFile(fileName(from.Journal)); err == nil {
+	case r.first.Journal != start.Journal: // Replay requires the starting file to exist, so create it empty
+		if err = r.startFile(fileName(start.Journal)); err == nil {
 			err = r.finishFile()
 		}
-	case from.Off > 0:
-		err = r.shiftRecords(from.Position)
+	case start.Off > 0:
+		err = r.shiftRecords(start.Position)
 	}
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func (f *fixture) wantRow(id section.RowID, n int) {
 	wantRow(f, f.View, id, newRow(n, n))
 }
 
-func TestInsert_ModifiesOnePageWithoutAllocating(t *testing.T) {
+func TestInsert_ModifiesOnePageWithoutHeapAllocations(t *testing.T) {
 	f := newFixture(t)
 	data := newRow(1, 200)
 	insert(f, f.Sections, data)

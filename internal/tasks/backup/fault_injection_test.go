@@ -218,8 +218,8 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
-	schedules, coverage := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
-	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {
+	seedCount, coverage := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
+	for seed := first; seed < first+uint64(seedCount) && !t.Failed(); seed++ {
 		withFixture(t, seed, 1+int(seed%2), func(f *fixture) {
 			injector := &faultInjector{fixture: f, coverage: coverage, faultRand: rand.New(rand.NewPCG(seed, 3)), faultPercent: []int{0, 2, 5, 15}[f.rng.IntN(4)]}
 			injector.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
@@ -252,7 +252,7 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	}
 	t.Log(coverage)
 	// The order of calls is not deterministic, so a small number of seeds may miss a situation.
-	if schedules < 300 || t.Failed() {
+	if seedCount < 300 || t.Failed() {
 		return
 	}
 	for _, situation := range []string{

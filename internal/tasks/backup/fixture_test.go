@@ -51,7 +51,7 @@ type fixture struct {
 // withFixture runs test with a fixture that has targetCount in-memory targets and has not been
 // started yet. seed determines the random changes. The journals, parts and log files are small, so
 // that a little data fills several of each.
-func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) {
+func withFixture(t *testing.T, seed uint64, targetCount int, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{
@@ -62,7 +62,7 @@ func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) 
 				partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, compareLogBytesMin: compareLogBytesMin,
 			},
 		}
-		for i := range targets {
+		for i := range targetCount {
 			f.targets = append(f.targets, targettest.Named(fmt.Sprint("/target", i)))
 		}
 		defer func() {
@@ -272,11 +272,11 @@ func (f *fixture) wantNewest() {
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
 func (f *fixture) wantClusterData(target *targettest.Memory) {
 	f.t.Helper()
-	b := restore.Location{Target: target.Clone(), Key: f.config.Key}
+	location := restore.Location{Target: target.Clone(), Key: f.config.Key}
 	p, err := plan.Find(f.catalog(target), plan.Request{})
 	must(f.t, err)
 	var got clusterdata.Data
-	must(f.t, b.ClusterData(f.t.Context(), p, got.Add))
+	must(f.t, location.ClusterData(f.t.Context(), p, got.Add))
 	var current strings.Builder
 	_, err = clusterdata.Capture(f.runner.clusterSource(), nil, 0, &current)
 	must(f.t, err)

@@ -41,7 +41,7 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 // targetState.LogSince, so that a later verification does not report the deleted log as missing.
 //
 // It deletes nothing after a failed drill, unless the drill only lacked disk space.
-// (mutation.RetainUnproven is a deliberate bug for mutation testing, which skips this check.)
+// (mutation.RemoveAfterFailedDrill is a deliberate bug for mutation testing, which skips this check.)
 //
 // Finding the pinned backups involves other nodes, so removeExpired first plans without them, and
 // plans again with them only if there is something to delete.
@@ -54,7 +54,7 @@ func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 		task.Keep = append(task.Keep, up.base.id)
 	}
 	r.mu.Unlock()
-	if r.config.Drill && state.LastDrill != nil && state.LastDrill.Error != "" && !state.NoRoom && !mutation.Is(mutation.RetainUnproven) {
+	if r.config.Drill && state.LastDrill != nil && state.LastDrill.Error != "" && !state.NoRoom && !mutation.Is(mutation.RemoveAfterFailedDrill) {
 		return errors.New("nothing is removed until a restore drill passes")
 	}
 	if state.Proven != "" {

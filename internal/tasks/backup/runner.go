@@ -81,9 +81,9 @@ func New(opts Options, config Config) *Runner {
 // because the task's definition has changed. There are two kinds of holds: on journals and on
 // tombstones. kindInUse is true if the task still uses the kind of this hold; the hold is then
 // obsolete only if its target was removed from the task.
-func (r *Runner) isObsoleteHold(hold string, inUse bool) bool {
+func (r *Runner) isObsoleteHold(hold string, kindInUse bool) bool {
 	task, ok := parseTaskID(hold)
-	return ok && task == r.config.TaskID && !(inUse && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.holdName == hold }))
+	return ok && task == r.config.TaskID && !(kindInUse && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.holdName == hold }))
 }
 
 // Close saves the task's state and closes the connections to the targets. All other methods must

@@ -78,9 +78,9 @@ func (r *Runner) refreshLogStatus() {
 // runBaseBackups takes backups for the targets whose log needs one, with exponential backoff, until
 // ctx is done.
 func (r *Runner) runBaseBackups(ctx context.Context) {
-	for wait, delay := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
+	for wait, backoff := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
 		if wait = pollEvery; len(r.targetsNeedingBackup()) == 0 {
-			delay = retryMin
+			backoff = retryMin
 			continue
 		}
 		result, err := r.backUpForLog(ctx)
@@ -95,10 +95,10 @@ func (r *Runner) runBaseBackups(ctx context.Context) {
 		}
 		// Back off after a success too: a target that corrupts every file must not cause an endless
 		// series of backups.
-		for until := time.Now().Add(delay); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) &&
+		for until := time.Now().Add(backoff); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) &&
 			retry.Sleep(ctx, pollEvery) == nil; {
 		}
-		delay = retry.Backoff{Min: retryMin, Max: retryMax}.Next(delay)
+		backoff = retry.Backoff{Min: retryMin, Max: retryMax}.Next(backoff)
 	}
 }
 

@@ -271,7 +271,7 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if r.contradictsDatabase(listing) {
 		return true, nil
 	}
-	end, hasLog, err := r.findLogEnd(ctx, s.dest, listing)
+	intactEnd, hasLog, err := r.findLogEnd(ctx, s.dest, listing)
 	if err != nil {
 		return false, err
 	}
@@ -282,7 +282,7 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	}
 	var points []storage.LogPoint // points from which the log could continue, best first
 	if hasLog {
-		points = append(points, end)
+		points = append(points, intactEnd)
 	}
 	if head := listing.head(); head != nil && head.Documents.End.Tx >= listing.log.end {
 		points = append(points, head.Documents.End)
@@ -296,7 +296,7 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	s.target, s.pending, s.writer, s.lastAudit, s.auditedTx = listing.target, nil, nil, time.Now(), resumePoint.Tx
 	s.afterGap = listing.log.end == 0 || resumePoint.Tx != listing.log.end
 	s.cluster = resumeClusterLog(listing.catalog.Log(timeline.Name()))
-	s.resumeAt(listing, hold, resumePoint, end)
+	s.resumeAt(listing, hold, resumePoint, intactEnd)
 	return false, nil
 }
 
@@ -326,7 +326,7 @@ func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.Tx
 // the end of that log or, without a log, than the end of the base backup, the commits in between
 // are a gap. resumeAt records that gap, or else the last gap that the listing shows. It records no
 // gap if the target has no base backup, or if a new timeline has begun since the listing.
-func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
+func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, intactEnd storage.LogPoint) {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
 	s.timeline = listing.timeline
@@ -342,9 +342,9 @@ func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resume
 	switch head := listing.head(); {
 	case resumePoint.Tx == listing.log.end:
 		s.contiguousAfter = listing.log.after
-	case listing.log.end > end.Tx: // the last log file is damaged, and listing.log.gap describes that gap
+	case listing.log.end > intactEnd.Tx: // the last log file is damaged, and listing.log.gap describes that gap
 	case listing.log.end > 0:
-		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: reasonJournalsGone}
+		gap = &Gap{AfterTx: intactEnd.Tx, From: intactEnd.Time, Reason: reasonJournalsGone}
 	case head != nil && resumePoint.Tx > head.Documents.End.Tx:
 		gap = &Gap{AfterTx: head.Documents.End.Tx, From: head.Time, Reason: reasonJournalsGone}
 	}

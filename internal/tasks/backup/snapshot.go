@@ -58,7 +58,7 @@ func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 		s.draft.Manifest = r.newManifest(uploads, timeline)
 	}
 	err := s.write(ctx)
-	s.awaitUploads(0)
+	s.awaitFiles(0)
 	s.cluster.close()
 	if err != nil {
 		failUploads(uploads, err)
@@ -117,7 +117,7 @@ func (s *snapshot) write(ctx context.Context) error {
 		key.Close()
 	}
 	if !mutation.Is(mutation.ManifestEarly) {
-		s.awaitUploads(0)
+		s.awaitFiles(0)
 	}
 	m.Finished = s.opts.Now()
 	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.config.Key) }).wait(s.waitForSlow)
@@ -196,10 +196,10 @@ type endHook func() (afterEnd func() error, err error)
 // are gone before they are copied (*storage.LogGoneError), it also runs another round, up to
 // roundsMax. name is the directory of an index, or empty for the documents. beforeEnd may be nil.
 func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, beforeEnd endHook) (archive.Environment, error) {
-	progress := &s.draft.Copy
-	if !progress.canResume(name, env) {
+	copyState := &s.draft.Copy
+	if !copyState.canResume(name, env) {
 		since := s.parentStart(name, env)
-		*progress = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allPagesSince(since)}
+		*copyState = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allPagesSince(since)}
 	}
 	for round := 1; ; round++ {
 		e, done, err := s.copyRound(ctx, env, round, beforeEnd)
@@ -218,12 +218,12 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, b
 		return copied, false, fmt.Errorf("begin a snapshot: %w", err)
 	}
 	defer export.Close()
-	journaled, progress := env.Stats().JournaledBytes, &s.draft.Copy
+	journaledBefore, copyState := env.Stats().JournaledBytes, &s.draft.Copy
 	copied = archive.Environment{
-		Name: progress.Name, Identity: env.Identity(), DataBytes: int64(export.Pages()) * archive.PageBytes, Since: progress.Since,
+		Name: copyState.Name, Identity: env.Identity(), DataBytes: int64(export.Pages()) * archive.PageBytes, Since: copyState.Since,
 		Start: export.Start(), End: export.Start(),
 	}
-	if progress.Name == "" {
+	if copyState.Name == "" {
 		s.beginStage(StageDocuments, round, copied.DataBytes)
 	} else {
 		s.beginStage(StageIndexes, round, copied.DataBytes)
@@ -232,10 +232,10 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, b
 	if err := s.copyPages(ctx, export); err != nil {
 		return copied, false, err
 	}
-	if round < roundsMax && env.Stats().JournaledBytes-journaled > s.tuning.tailBytesMax {
+	if round < roundsMax && env.Stats().JournaledBytes-journaledBefore > s.tuning.tailBytesMax {
 		return copied, false, nil
 	}
-	copied.Header, copied.Parts = export.Header(), progress.Parts
+	copied.Header, copied.Parts = export.Header(), copyState.Parts
 	err = s.copyTail(ctx, export, &copied, beforeEnd)
 	return copied, err == nil, err
 }
@@ -245,8 +245,8 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, b
 // deliberate bug for mutation testing, which skips the ranges that an interrupted snapshot had
 // already passed.)
 func (s *snapshot) copyPages(ctx context.Context, export *storage.Export) error {
-	progress := &s.draft.Copy
-	ranges, buf := progress.Ranges, make([]byte, archive.FrameBytes)
+	copyState := &s.draft.Copy
+	ranges, buf := copyState.Ranges, make([]byte, archive.FrameBytes)
 	var nextPage storage.PageNo
 	s.pacer.resetWork()
 	for _, r := range ranges {
@@ -295,13 +295,13 @@ func (s *snapshot) partWriter() *archive.PartWriter {
 // sendPart finishes the part that is being filled and starts to upload it, unless it is empty.
 // remaining describes the pages that are still to be copied after that part.
 func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
-	progress := &s.draft.Copy
-	if progress.Ranges = remaining; s.partWriter().Pages() == 0 {
+	copyState := &s.draft.Copy
+	if copyState.Ranges = remaining; s.partWriter().Pages() == 0 {
 		return nil
 	}
 	part, b := s.partWriter().Finish()
 	part.Name = s.draft.Manifest.PartName(part)
-	progress.Parts = append(progress.Parts, part)
+	copyState.Parts = append(copyState.Parts, part)
 	s.partCount++
 	return s.send(ctx, part.Object, bytes.NewReader(b))
 }
@@ -353,7 +353,7 @@ func (s *snapshot) copyTail(ctx context.Context, export *storage.Export, copied 
 // are in flight, and fails if all targets have failed.
 func (s *snapshot) send(ctx context.Context, o archive.Object, content io.ReaderAt) error {
 	defer s.pacer.resetWork()
-	if s.awaitUploads(filesInFlight - 1); len(activeUploads(s.uploads)) == 0 {
+	if s.awaitFiles(filesInFlight - 1); len(activeUploads(s.uploads)) == 0 {
 		return errAllTargetsFailed
 	}
 	keepUntil := s.draft.Manifest.KeepUntil
@@ -370,7 +370,7 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 
 // awaitFiles waits for the oldest files in flight until at most inFlightMax files are left. After
 // each file, it updates the draft of every target that has not failed.
-func (s *snapshot) awaitUploads(inFlightMax int) {
+func (s *snapshot) awaitFiles(inFlightMax int) {
 	for len(s.inFlight) > inFlightMax {
 		f := s.inFlight[0]
 		s.inFlight = s.inFlight[1:]

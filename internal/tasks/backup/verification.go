@@ -90,7 +90,7 @@ func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, e
 	total := Verification{Time: r.opts.Now()}
 	var failures []error
 	for _, d := range r.destinations {
-		v, err := r.verify(ctx, d, budgetBytes)
+		v, err := r.verifyTarget(ctx, d, budgetBytes)
 		total.Files, total.Bytes, total.Damaged = total.Files+v.Files, total.Bytes+v.Bytes, append(total.Damaged, v.Damaged...)
 		total.Warnings = append(total.Warnings, v.Warnings...)
 		if err != nil {
@@ -106,7 +106,7 @@ func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, e
 
 // verifyTarget does the work of Verify for one target, and records the outcome and any damaged
 // files in the target's state.
-func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) (Verification, error) {
+func (r *Runner) verifyTarget(ctx context.Context, d *destination, budgetBytes int64) (Verification, error) {
 	opts := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
 	r.mu.Lock()
 	if budgetBytes > 0 {
@@ -257,7 +257,7 @@ func (r *Runner) Watch(ctx context.Context) {
 		for _, d := range r.destinations {
 			budgetBytes, drillDue := r.dueChecks(d)
 			if budgetBytes > 0 {
-				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
+				if _, err := r.verifyTarget(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
 					r.opts.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
 				}
 			}

@@ -98,7 +98,7 @@ func (t *watchdogTarget) Put(ctx context.Context, name string, c objstore.Conten
 	lease := &readLease{}
 	defer lease.end()
 	return t.runCall(ctx, func(ctx context.Context, w *watchdog) error {
-		return t.Target.Put(ctx, name, c.Wrap(func(from io.ReaderAt) io.ReaderAt { return leasedReader{from, lease, w.timer} }), keepUntil)
+		return t.Target.Put(ctx, name, c.Wrap(func(content io.ReaderAt) io.ReaderAt { return leasedReader{content, lease, w.timer} }), keepUntil)
 	})
 }
 
@@ -120,9 +120,9 @@ func (l *readLease) end() {
 // leasedReader reads from the content of a Put while the lease lasts, and resets the watchdog on
 // each read.
 type leasedReader struct {
-	from  io.ReaderAt
-	lease *readLease
-	timer *time.Timer
+	content io.ReaderAt
+	lease   *readLease
+	timer   *time.Timer
 }
 
 func (l leasedReader) ReadAt(p []byte, off int64) (int, error) {
@@ -132,7 +132,7 @@ func (l leasedReader) ReadAt(p []byte, off int64) (int, error) {
 		return 0, context.Canceled
 	}
 	l.timer.Reset(stallMax)
-	return l.from.ReadAt(p, off)
+	return l.content.ReadAt(p, off)
 }
 
 // Get opens a file. The watchdog also covers each Read and the Close.

@@ -123,7 +123,7 @@ func (s *session) newBatch() (b *batch, bytesMax int) {
 // recordMemoryAndTransformTime is called once a batch has been filled and rendered. It adjusts the
 // batch's reservation in the memory budget to the memory that the batch needs, and records the time
 // since start as its transform time.
-func (s *session) trimReservation(b *batch, start time.Time) {
+func (s *session) recordMemoryAndTransformTime(b *batch, start time.Time) {
 	// Double the size, to allow for the rendered form. Anything beyond BatchBytesMax is taken to be
 	// the content of an attachment, which is streamed rather than held in memory.
 	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax)

@@ -120,12 +120,12 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 	if err := s.cursor.AwaitReplicationUpTo(ctx, items[len(items)-1].etag); err != nil {
 		return err
 	}
-	position := s.encodeCheckpoint(items)
+	encodedCheckpoint := s.encodeCheckpoint(items)
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err
 	}
 	timeout, start := s.loadTimeout(), time.Now()
-	err = s.dest.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextLoadNumber(), Position: position})
+	err = s.dest.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextLoadNumber(), Position: encodedCheckpoint})
 	if _, busy := errors.AsType[*load.BusyError](err); busy || err != nil && time.Since(start) > slowLoadTime {
 		s.sizer.set(len(items) / 2)
 	}

@@ -53,7 +53,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 		}
 		switch {
 		case r.isScheduled():
-			if r.readUpTo >= lastEtagAtStart && !r.hasRetriesForRun() {
+			if r.readUpTo >= lastEtagAtStart && !r.prepareFinalRetries() {
 				return nil
 			}
 		case caughtUp:
@@ -85,7 +85,7 @@ func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 			b.rendered, err = nil, nil
 		}
 	}
-	if r.trimReservation(b, start); err != nil {
+	if r.recordMemoryAndTransformTime(b, start); err != nil {
 		r.releaseBatch(b)
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func (r *reader) prepareRetries(ctx context.Context) (due bool, err error) {
 // prepareFinalRetries is called when a scheduled run has finished the feed. Its first call makes
 // the deferred retries due once more; a retry that is deferred again waits for the next scheduled
 // run. It reports whether any retries are due.
-func (r *reader) hasRetriesForRun() bool {
+func (r *reader) prepareFinalRetries() bool {
 	if !r.finalCheckDone {
 		r.due, r.deferred, r.finalCheckDone = append(r.due, r.deferred...), nil, true
 	}

@@ -31,10 +31,10 @@ type transformKey struct {
 type transformState struct {
 	// The term and the load.Checkpoint.Number of the last load. The number must keep increasing
 	// within a term, even if a changed definition starts another Run.
-	term, loadNumber uint64
-	batchSize        int
-	batches          []BatchStats
-	counter          deadletter.Counter
+	term, loadNumber  uint64
+	batchSize         int
+	batches           []BatchStats
+	deadLetterCounter deadletter.Counter
 }
 
 // BatchStats holds the statistics of a finished batch. Rows counts the script's output rows.

@@ -92,11 +92,11 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		return "", err
 	}
 	saved := s.transformProgress(s.pipe.name)
-	stored := parseCheckpoint(resumed.Position, saved.Epoch)
-	if err := s.removeRetried(ctx, stored.Retried); err != nil {
+	atDestination := parseCheckpoint(resumed.Position, saved.Epoch)
+	if err := s.removeRetried(ctx, atDestination.Retried); err != nil {
 		return "", err
 	}
-	mark, err := s.chooseMark(saved, stored.Mark)
+	mark, err := s.chooseMark(saved, atDestination.Mark)
 	if err != nil {
 		return "", err
 	}
@@ -121,19 +121,19 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 // (saved.Loaded), the destination has lost batches, as it may after a failover to a standby. They
 // are then sent again. A destination that has no mark with the current Mark.Epoch is assumed to
 // have lost nothing.
-func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err error) {
-	s.confirmedSequence = cmp.Or(stored.Sequence, saved.Loaded)
+func (s *session) chooseMark(saved TransformProgress, atDestination Mark) (_ Mark, err error) {
+	s.confirmedSequence = cmp.Or(atDestination.Sequence, saved.Loaded)
 	switch {
 	case s.confirmedSequence < saved.Loaded:
 		s.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone",
 				s.task.Definition.Name, s.task.Connection.Name),
 		})
-		stored.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
-		stored.Position, err = feed.Rewind(stored.Position)
-		return stored, err
-	case stored.supersedes(saved.Mark, s.transformPositionBytesMax()):
-		return stored, nil
+		atDestination.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
+		atDestination.Position, err = feed.Rewind(atDestination.Position)
+		return atDestination, err
+	case atDestination.supersedes(saved.Mark, s.transformPositionBytesMax()):
+		return atDestination, nil
 	}
 	return saved.Mark, nil
 }
@@ -146,17 +146,17 @@ func (s *session) transformPositionBytesMax() int {
 // runReaderAndLoader runs the reader in a new goroutine, and the loader in the calling one, so that
 // each batch is prepared while the previous one is loaded. It returns when both have stopped.
 func (s *session) runReaderAndLoader(ctx context.Context) (err error) {
-	pipelineCtx, stop := context.WithCancel(ctx)
+	sessionCtx, stop := context.WithCancel(ctx)
 	batches := make(chan *batch)
 	var readErr error
 	go func() {
 		defer close(batches)
-		readErr = (&reader{session: s}).run(pipelineCtx, batches)
+		readErr = (&reader{session: s}).run(sessionCtx, batches)
 	}()
 	defer stop()
 	for b := range batches {
 		if err == nil {
-			if err = s.deliver(pipelineCtx, b); err != nil {
+			if err = s.deliver(sessionCtx, b); err != nil {
 				stop()
 			}
 		}

@@ -99,7 +99,7 @@ func baseStatuses(d etldef.Definition, progress Progress, isTaskPaused bool, now
 func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) (err error) {
 	var counter *deadletter.Counter
 	r.withTransformState(t.Key, s.Name, func(t *transformState) {
-		s.BatchSize, s.Batches, counter = t.batchSize, slices.Clone(t.batches), &t.counter
+		s.BatchSize, s.Batches, counter = t.batchSize, slices.Clone(t.batches), &t.deadLetterCounter
 	})
 	counts, err := counter.Count(deadletter.List{DB: r.options.DB, Task: t.Key, Script: s.Name})
 	if s.DeadLetters = counts.Dead + counts.Retrying; err != nil {

@@ -116,7 +116,7 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 			}
 			break
 		}
-		dryRun = DryRunResult{Total: result.PageCount(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
+		dryRun = DryRunResult{Total: result.MatchesOnPage(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
 		return nil
 	})
 	if err != nil || id == "" {
@@ -138,7 +138,7 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 //
 // Run returns *StaleError, *MapReduceError, *TooManyMatchesError, *SharedMemoryLimitError, and the
 // errors of Query.Run and of the commands.
-func (c *Change) Run(ctx context.Context, report func(Progress)) (total int64, err error) {
+func (c *Change) Run(ctx context.Context, report func(Progress)) (processed int64, err error) {
 	r := &changeRun{Change: c, report: report}
 	err = r.run(ctx)
 	return r.processedCount, c.locateError(err)
@@ -176,12 +176,12 @@ func (r *changeRun) run(ctx context.Context) error {
 	for range changeWorkers {
 		workers.Go(func() {
 			for ids := range batches {
-				total, err := r.write(ctx, ids)
+				processed, err := r.write(ctx, ids)
 				if err != nil {
 					stop(err)
 					return
 				}
-				r.report(Progress{Processed: total, Total: r.matches.count})
+				r.report(Progress{Processed: processed, Total: r.matches.count})
 			}
 		})
 	}
@@ -267,7 +267,7 @@ func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
 
 // write changes a batch of documents in one transaction, and returns the total number processed so
 // far.
-func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err error) {
+func (r *changeRun) write(ctx context.Context, ids []string) (processed int64, err error) {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}
 	for i, id := range ids {
 		batch.Commands[i] = r.command(id)

@@ -37,32 +37,32 @@ func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bo
 // the error, in opened. past is the document snapshot that the query reads, or nil for the latest.
 // An index can be replaced at any time by one with more fields or a newer definition; readIndex
 // then retries with the replacement.
-func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, openSnapshot func(*index.Index) (*index.Snapshot, error)) {
+func (q *Query) readIndex(ctx context.Context, opened *IndexSnapshot, past *storage.ReadTx, openSnapshot func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // A retry is rarely needed twice in a row, so this many indicate a fault.
 	absent := absentFields{snapshot: past}
 	defer absent.reset()
 	for tries := 0; tries < triesMax; {
 		absent.reset()
 		var idx *index.Index
-		if idx, snapshot.err = q.chooseIndex(ctx, &absent); absent.isEmpty {
-			snapshot.emptyIndexName, snapshot.emptyCollection = q.Plan.IndexName(), q.Plan.Collection()
+		if idx, opened.err = q.chooseIndex(ctx, &absent); absent.isEmpty {
+			opened.emptyIndexName, opened.emptyCollection = q.Plan.IndexName(), q.Plan.Collection()
 			return
 		}
-		if snapshot.err == nil {
-			snapshot.snapshot, snapshot.err = openSnapshot(idx)
+		if opened.err == nil {
+			opened.snapshot, opened.err = openSnapshot(idx)
 		}
 		// A field that was absent has appeared in a document. Retry with that field indexed. This
 		// happens at most once for each field, so it does not count as a try.
-		if snapshot.err == nil && !absent.stillAbsent() {
-			snapshot.snapshot.Close()
+		if opened.err == nil && !absent.stillAbsent() {
+			opened.snapshot.Close()
 			continue
 		}
-		if _, removed := errors.AsType[*index.RemovedError](snapshot.err); !removed {
+		if _, removed := errors.AsType[*index.RemovedError](opened.err); !removed {
 			break
 		}
 		tries++
 	}
-	snapshot.omitsFields = len(absent.paths) > 0
+	opened.omitsFields = len(absent.paths) > 0
 }
 
 // chooseIndex returns the index that the query names, or an auto-index that covers the query,

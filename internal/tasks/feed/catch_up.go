@@ -101,9 +101,9 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 // retract removes from p the listed versions that this replica lacks, and the closed etags of other
 // replicas, so that the affected versions are delivered again. The cuts remain valid. known is this
 // replica's known vector, and selfID is its database ID.
-func (p *position) retract(known vector, replica string) {
+func (p *position) retract(known vector, selfID string) {
 	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, restrictToReplicas(v, p.listedBound)) })
-	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
+	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, selfID) })
 	p.listedBound = withoutZeros(changevector.Intersect(p.listedBound, known))
 }
 

@@ -100,7 +100,7 @@ func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
 		change.From, change.To, err = step.extension.Span()
 		return err
 	}
-	for c, err := range store.ChangedCounters(step.extension) {
+	for c, err := range store.CountersInChange(step.extension) {
 		if err != nil {
 			return err
 		}

@@ -190,7 +190,7 @@ func (p *progress) promoteCuts(replicated int64) {
 		next := p.pendingCuts[0].cut
 		p.pendingCuts = p.pendingCuts[1:]
 		for i := len(p.cuts) - 1; i >= 0; i-- {
-			if mutation.Is(mutation.MergePositions) {
+			if mutation.Is(mutation.MergeCuts) {
 				next.bound = changevector.Merge(next.bound, p.cuts[i].bound)
 			}
 			if next.supersedes(&p.cuts[i]) {

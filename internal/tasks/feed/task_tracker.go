@@ -134,27 +134,27 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 			return err
 		}
 	}
-	held, err := t.consumer.RetainedTombstones()
-	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.rowsSinceBookmark >= bookmarkRows) {
+	retained, err := t.consumer.RetainedTombstones()
+	if err == nil && t.etag > t.consumer.Position() && (retained > 0 || t.rowsSinceBookmark >= bookmarkRows) {
 		bookmarks := setBookmarks{}
 		if t.position.epoch != 0 {
 			bookmarks[t.bookmarkKey] = t.etag
 		}
 		if err = t.consumer.Acknowledge(ctx, t.etag, bookmarks); err == nil {
 			t.rowsSinceBookmark = 0
-			held, err = t.consumer.RetainedTombstones()
+			retained, err = t.consumer.RetainedTombstones()
 		}
 	}
 	if err != nil {
 		return err
 	}
-	overdue, reason := held > t.options.HeldTombstonesMax, ""
+	overdue, reason := retained > t.options.HeldTombstonesMax, ""
 	if overdue {
 		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.options.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
-			"task", t.task.Name, "tombstones", held)
+			"task", t.task.Name, "tombstones", retained)
 		if t.position.epoch != 0 { // epoch 0 means that the task has sent nothing yet, so it cannot miss a delete
 			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.bookmarkKey): 1}); err != nil {
 				return err

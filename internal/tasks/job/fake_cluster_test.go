@@ -111,7 +111,7 @@ func (c *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
 }
 
 // setPreferredOwner makes a node the preferred owner of the single task of a kind.
-func (c *fakeCluster) setMentor(kind, tag string) {
+func (c *fakeCluster) setPreferredOwner(kind, tag string) {
 	c.t.Helper()
 	c.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
 }

@@ -56,7 +56,7 @@ func (p *printer) wantPages(t *testing.T, want string) {
 func startPrinting(cluster *fakeCluster) *printer {
 	p := &printer{}
 	if cluster.state().ClusterVersion() >= state.ObserverVersion {
-		cluster.setMentor(printingKind, "A")
+		cluster.setPreferredOwner(printingKind, "A")
 	}
 	cluster.start([]job.Job{{
 		Name: printingKind, Placement: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
@@ -92,7 +92,7 @@ func TestTask_IsHandedOver(t *testing.T) {
 		p := startPrinting(cluster)
 		cluster.sleep(2 * time.Second)
 		p.wantPages(t, "A1 A2 A3")
-		cluster.setMentor(printingKind, "B")
+		cluster.setPreferredOwner(printingKind, "B")
 		cluster.sleep(time.Second)
 		p.wantPages(t, "B4 B5")
 		cluster.changeTask(printingKind, state.ChangeTask{Paused: new(true)})
@@ -101,7 +101,7 @@ func TestTask_IsHandedOver(t *testing.T) {
 		for _, node := range cluster.nodes {
 			wantStatus(t, node, "Paused on B (preferred node) at 5")
 		}
-		cluster.setMentor(printingKind, "C")
+		cluster.setPreferredOwner(printingKind, "C")
 		cluster.changeTask(printingKind, state.ChangeTask{Paused: new(false)})
 		p.wantPages(t, "C6")
 		if diff := cmp.Diff(cluster.nodes["A"].status(), cluster.nodes["C"].status()); diff != "" {
@@ -171,7 +171,7 @@ func TestTask_IsTakenFromAStuckHolder(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(cluster)
 		cluster.nodes["A"].Close()
-		cluster.setMentor(printingKind, "B")
+		cluster.setPreferredOwner(printingKind, "B")
 		cluster.sleep(9 * electionTimeout)
 		p.wantPages(t, "A1")
 		wantStatus(t, cluster.nodes["B"], "Moving on B (preferred node) at 1")
@@ -260,7 +260,7 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 func TestTask_SavesOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
-		cluster.setMentor(printingKind, "A")
+		cluster.setPreferredOwner(printingKind, "A")
 		tasks := make(chan *job.Task, 1)
 		cluster.start([]job.Job{{Name: printingKind, Placement: job.OneNode, Definitions: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { tasks <- o.Task; <-ctx.Done(); return 0, nil }}, nil
@@ -328,7 +328,7 @@ func TestTerm_CanBeCanceledWhileAnotherClaimIsPending(t *testing.T) {
 func TestExpiration_RunsAsTaskOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
-		cluster.setMentor("Expiration", "B")
+		cluster.setPreferredOwner("Expiration", "B")
 		cluster.start(nil, `{"Expiration":{"DeleteFrequencyInSec":10}}`)
 		due := time.Now().UTC()
 		for _, node := range cluster.nodes {
@@ -365,7 +365,7 @@ func TestTask_ReportsLastError(t *testing.T) {
 			if encrypted {
 				cluster.keys = func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, databaseID) }
 			}
-			cluster.setMentor("Counting", "A")
+			cluster.setPreferredOwner("Counting", "A")
 			startTime := time.Now().UTC()
 			cluster.start([]job.Job{countingJob(func(context.Context) (int64, error) { return 0, errors.New("patients/7 is broken") })}, `{"Count":1}`)
 			before := cluster.state().Index

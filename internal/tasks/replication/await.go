@@ -93,8 +93,8 @@ func (l *link) confirm(peerKnown changevector.Vector) {
 	now := l.set.opts.Now()
 	l.updateState(func(s *LinkState) {
 		s.Durable, l.known = max(s.Durable, peerKnown.Etag(tag, id)), peerKnown
-		l.flow.ackedAt = now
-		l.flow.stalled = false
+		l.throttle.ackedAt = now
+		l.throttle.stalled = false
 	})
 	l.set.notifyConfirmed()
 }

@@ -112,7 +112,7 @@ func (s *Set) Measure() error {
 	if err != nil {
 		return err
 	}
-	confirmed := s.external.minPosition(last)
+	acknowledged := s.external.minPosition(last)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
@@ -132,9 +132,9 @@ func (s *Set) Measure() error {
 			continue
 		}
 		l.mu.Lock()
-		confirmed = min(confirmed, l.state.Confirmed, l.state.Relayed)
+		acknowledged = min(acknowledged, l.state.Acknowledged, l.state.Relayed)
 		l.mu.Unlock()
 	}
-	s.backlog.trim(confirmed)
+	s.backlog.trim(acknowledged)
 	return nil
 }

@@ -96,7 +96,7 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 	if err := l.awaitAccept(ctx, conn, &response); err != nil {
 		return conn, response, false, err
 	}
-	conn.session += response.Nonce
+	conn.sessionNonces += response.Nonce
 	known, err := parseVector(response.Known)
 	if err != nil {
 		return conn, response, false, err
@@ -203,7 +203,7 @@ func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) 
 	if l.set.handsOver() {
 		return // this replica is about to be deleted, and must not advance the settled vector
 	}
-	held, err := consumer.RetainedTombstones()
+	retained, err := consumer.RetainedTombstones()
 	if err != nil {
 		return // the database is closing
 	}
@@ -211,13 +211,13 @@ func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) 
 	// accepted before this check, which then sees it, or afterwards, when the settled vector
 	// already excludes that replica.
 	defer l.set.censusLock.lock()()
-	overdue := (l.isOverdue() || held > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
+	overdue := (l.isOverdue() || retained > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
 		l.set.opts.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",
-			"db", l.set.opts.DB.Name(), "node", l.member.Tag, "tombstones", held)
+			"db", l.set.opts.DB.Name(), "node", l.member.Tag, "tombstones", retained)
 	}
 	consumer.SetOverdue(overdue)
-	l.updateState(func(s *LinkState) { s.HeldTombstones, s.Overdue = held, overdue })
+	l.updateState(func(s *LinkState) { s.HeldTombstones, s.Overdue = retained, overdue })
 	if overdue {
 		if err := l.set.refreshSettled(ctx); err != nil && ctx.Err() == nil {
 			l.set.opts.Logger.Warn("failed to advance the settled vector: tombstones are retained for now",
@@ -285,11 +285,11 @@ func (l *link) isConnected() bool {
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
 // replica. acknowledged is the initial value of LinkState.Acknowledged.
-func (l *link) markConnected(consumer *database.Consumer, confirmed int64) {
+func (l *link) markConnected(consumer *database.Consumer, acknowledged int64) {
 	consumer.SetStallReason("")
 	consumer.SetOverdue(false)
 	l.updateState(func(s *LinkState) {
-		s.Connected, s.Confirmed, s.Err, s.HeldTombstones, s.Overdue = true, confirmed, nil, 0, false
+		s.Connected, s.Acknowledged, s.Err, s.HeldTombstones, s.Overdue = true, acknowledged, nil, 0, false
 		// Forget the earlier confirmations, because the other replica may have been rolled back
 		// since.
 		s.Durable, l.drainedEtag = 0, 0

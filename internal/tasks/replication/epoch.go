@@ -105,9 +105,9 @@ func newEpochGuard(s *Set) *epochGuard {
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	opts := &g.set.opts
 	peers := g.set.linkedReplicas()
-	hasExternalPeers := g.set.external.needsEpoch(len(peers) > 0)
+	hasUnverifiableReaders := g.set.external.needsEpoch(len(peers) > 0)
 	if opts.Epochs.HasUnverifiableReaders != nil && opts.Epochs.HasUnverifiableReaders() {
-		hasExternalPeers = true
+		hasUnverifiableReaders = true
 	}
 	var consumed int64
 	if opts.Epochs.Consumed != nil {
@@ -122,7 +122,7 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 			"db", opts.DB.Name(), "last_etag", g.etagAtOpen, "task_etag", consumed)
 		g.lostEtag = max(g.lostEtag, consumed)
 	}
-	verified := g.isNew || !hasExternalPeers && containsAll(g.confirmed, peers)
+	verified := g.isNew || !hasUnverifiableReaders && containsAll(g.confirmed, peers)
 	if verified && g.lostEtag == 0 || !opts.Epochs.Allowed() {
 		return docstore.Epoch{}, false
 	}

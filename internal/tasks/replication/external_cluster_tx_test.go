@@ -49,7 +49,7 @@ func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
 
 // A single server is rolled back together with its Raft log, so its next cluster-wide transactions
 // have Raft indexes that the other database has already seen.
-func TestExchange_KeepsClusterTxWithReusedIndex(t *testing.T) {
+func TestExchange_KeepsClusterTxWithReusedRaftIndex(t *testing.T) {
 	// below, at and above the Raft index of the last lost transaction, which is 12
 	for _, reusedIndex := range []int64{8, 12, 20} {
 		t.Run(fmt.Sprint("Raft index ", reusedIndex), func(t *testing.T) {

@@ -93,7 +93,7 @@ func (e *exporter) start() error {
 		e.reader.backlogEnd = last
 	}
 	e.updatePeer(func(p *peer) { e.reader.pendingCheckpoints, p.checkpoints = p.checkpoints, nil })
-	return e.beginResend(last)
+	return e.beginResendIfRolledBack(last)
 }
 
 // step sends the next batch or offer, if there is one and fewer than inFlightMax are
@@ -134,7 +134,7 @@ func (e *exporter) recordProgress() {
 	}
 	replicated, _, _ := e.set.Replicated()
 	e.set.external.advance(e.exchange, stored, e.reader.positions(safe, replicated))
-	e.endResend(safe)
+	e.endResendIfComplete(safe)
 }
 
 // await handles the acknowledgements that have arrived. If pause is positive, it first waits up to

@@ -68,9 +68,9 @@ type sentRange struct {
 // feedCheckpoint records what this replica had at one time: its own feed up to etag, and the feeds
 // of the other replicas up to the etags in replicaPositions.
 type feedCheckpoint struct {
-	takenAt time.Time
-	etag    int64
-	others  map[string]int64 // by replica ID, how far this replica had received that replica's feed
+	takenAt          time.Time
+	etag             int64
+	replicaPositions map[string]int64 // by replica ID, how far this replica had received that replica's feed
 	// needsEtag is the last etag at the time when the reader passed the checkpoint, or 0 if nothing
 	// had been written since the checkpoint.
 	//
@@ -210,18 +210,18 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
 		return nil
 	}
-	checkpoint := feedCheckpoint{takenAt: now, etag: last, others: map[string]int64{}}
+	checkpoint := feedCheckpoint{takenAt: now, etag: last, replicaPositions: map[string]int64{}}
 	for _, replica := range r.set.replicaIDs()[1:] {
 		at, err := r.set.opts.DB.Store().ReplicaPosition(tx, replica)
 		if err != nil {
 			return err
 		}
-		if checkpoint.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.UseSenderEtagForReplicas) {
-			checkpoint.others[replica] = last
+		if checkpoint.replicaPositions[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.UseSenderEtagForReplicas) {
+			checkpoint.replicaPositions[replica] = last
 		}
 	}
 	if n := len(r.pendingCheckpoints); n > 0 && r.pendingCheckpoints[n-1].etag == last {
-		r.pendingCheckpoints[n-1].others = checkpoint.others
+		r.pendingCheckpoints[n-1].replicaPositions = checkpoint.replicaPositions
 		return nil
 	}
 	r.checkpointedAt, r.pendingCheckpoints = now, append(r.pendingCheckpoints[:min(len(r.pendingCheckpoints), checkpointsMax-1)], checkpoint)
@@ -253,7 +253,7 @@ func (r *externalReader) passCheckpoints(last int64) {
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {
-		upto, r.passedCheckpoints = r.passedCheckpoints[0].others, r.passedCheckpoints[1:]
+		upto, r.passedCheckpoints = r.passedCheckpoints[0].replicaPositions, r.passedCheckpoints[1:]
 	}
 	upto[r.set.opts.DB.ID()] = safe
 	return upto

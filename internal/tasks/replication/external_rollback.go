@@ -122,7 +122,7 @@ func mergeMarks(marks *string, text string) bool {
 // sends even the changes that list the destination as a holder, because the destination may have
 // lost them. If it has documents, and tombstones that it needs again have been purged,
 // MissedDeletes is set.
-func (e *exporter) beginResend(last int64) error {
+func (e *exporter) beginResendIfRolledBack(last int64) error {
 	var needed bool
 	e.updatePeer(func(p *peer) { needed = p.Resent < e.rollbacks })
 	if !needed {
@@ -194,7 +194,7 @@ func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 
 // endResendIfComplete records that the destination has caught up after a rollback, if the etag safe
 // covers all changes that had to be resent.
-func (e *exporter) endResend(safe int64) {
+func (e *exporter) endResendIfComplete(safe int64) {
 	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {
 		e.reader.resendUpTo = 0
 		e.updatePeer(func(p *peer) { p.Resent, p.isChanged = max(p.Resent, e.rollbacks), true })

@@ -72,7 +72,7 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 	}
 	// An error from Close is ignored, because the session's own error says why it ended.
 	closeConn := func() { _ = x.conn.Close() }
-	if !s.external.addGoroutine() {
+	if !s.external.tryRegisterSession() {
 		closeConn()
 		return s.ctx.Err()
 	}

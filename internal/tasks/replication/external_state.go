@@ -37,10 +37,10 @@ type externalState struct {
 // sends to this group, and its record is neither stored nor shared with the other replicas.
 type peer struct {
 	destination
-	isChanged  bool            // the destination record has changed since it was last published
-	publishSeq int64           // value of externalState.published when it was last published
-	record     json.RawMessage // the last published record
-	isStored   bool            // the last published record has been written to the local database
+	isChanged      bool            // the destination record has changed since it was last published
+	publishSeq     int64           // value of externalState.published when it was last published
+	record         json.RawMessage // the last published record
+	isRecordStored bool            // the last published record has been written to the local database
 
 	// sessions is the number of open sessions on this node. The fields from here to lastReceived
 	// are reported in PeerStatus.
@@ -76,7 +76,7 @@ func (e *externalState) loadLocked() error {
 			if err != nil {
 				return err
 			}
-			p := &peer{record: slices.Clone(record), isStored: true}
+			p := &peer{record: slices.Clone(record), isRecordStored: true}
 			// An unreadable record is skipped, so its destination receives everything again.
 			if json.Unmarshal(record, &p.destination) == nil {
 				e.published++
@@ -93,7 +93,7 @@ func (e *externalState) loadLocked() error {
 
 // tryRegisterSession adds a session to e.running, so that Set.Close waits for it. It returns false
 // after Close.
-func (e *externalState) addGoroutine() bool {
+func (e *externalState) tryRegisterSession() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.set.ctx.Err() != nil {

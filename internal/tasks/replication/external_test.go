@@ -366,12 +366,12 @@ func TestExchange_ConvergesDatabasesRestoredFromOneBackup(t *testing.T) {
 }
 
 func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
-	putClusterWide := func(t *testing.T, g *group, index int64, text string) {
+	putClusterWide := func(t *testing.T, g *group, raftIndex int64, text string) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		g.replicas[0].do(t, &database.ApplyClusterTx{
-			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
+			Tx: docstore.ClusterTx{Index: raftIndex, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
 		})
 	}
 	t.Run("a cluster-wide transaction wins even if its Raft index is lower than the other cluster's", func(t *testing.T) {

@@ -23,9 +23,9 @@ import (
 
 // mockPeer acts as a database outside the group, and sends the messages that a test specifies.
 type mockPeer struct {
-	t       *testing.T
-	conn    *transport.Conn
-	batches int
+	t           *testing.T
+	conn        *transport.Conn
+	batchesSent int
 }
 
 // mockHello is the hello message of a mockPeer, which allows sending and receiving all documents.
@@ -53,7 +53,7 @@ func dialMockPeer(t *testing.T, g *group, session replication.Session) *mockPeer
 
 // send sends a batch, and waits until it is stored or refused.
 func (m *mockPeer) send(items ...bundle.Item) error {
-	m.batches++
+	m.batchesSent++
 	return m.roundTrip(replication.BatchKind, replication.EncodeBatch(items...))
 }
 
@@ -71,7 +71,7 @@ func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 			_ = m.conn.Close()
 			return &replication.RefusedError{Reason: string(body)}
 		case kind != replication.AckKind || json.Unmarshal(body, &ack) != nil:
-		case m.batches > 0 && ack.Answered == m.batches:
+		case m.batchesSent > 0 && ack.Answered == m.batchesSent:
 			return nil
 		}
 		for range ack.Wants {

@@ -66,7 +66,7 @@ const (
 	// A node counts as busy if it serves busyRequests within busyWindow. That is 20 per second,
 	// more than monitoring causes.
 	busyRequests = 4
-	loadWindow   = 200 * time.Millisecond
+	busyWindow   = 200 * time.Millisecond
 	// pacedItems is the number of items in a batch that a paced mentor sends (see Pacer). Its size
 	// is limited to pacedItemBytes times that number. Infrequent batches that take a few
 	// milliseconds each delay fewer client requests than many small ones, as the benchmark

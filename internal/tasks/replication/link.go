@@ -33,7 +33,7 @@ type link struct {
 	state       LinkState
 	known       changevector.Vector // the receiver's known vector from its last acknowledgement
 	drainedEtag int64               // see markDrained
-	flow        linkFlow
+	throttle    linkThrottle
 }
 
 // LinkState is the status of the link to one other replica, the receiver. Its etags are those of
@@ -46,16 +46,16 @@ type link struct {
 // missing. The receiver is said to have confirmed the writes up to Durable.
 type LinkState struct {
 	Member
-	Connected  bool
-	Feeding    bool      // this node is the receiver's mentor, and is catching it up
-	Standby    bool      // another node is the mentor, so this one sends nothing
-	Since      time.Time // when this node started replicating to the receiver
-	LastWrite  time.Time // when the receiver was last sent a write made on this node
-	Confirmed  int64     // the receiver needs no more local writes up to this etag
-	Durable    int64     // the receiver durably has all local writes up to this etag
-	CaughtUpTo int64     // the receiver has all changes up to this etag, including those of other replicas
-	Relayed    int64     // the receiver needs no relayed changes from this node up to this etag
-	IsRelaying bool      // this node relays the changes of other replicas without much delay
+	Connected    bool
+	Feeding      bool      // this node is the receiver's mentor, and is catching it up
+	Standby      bool      // another node is the mentor, so this one sends nothing
+	Since        time.Time // when this node started replicating to the receiver
+	LastWrite    time.Time // when the receiver was last sent a write made on this node
+	Acknowledged int64     // the receiver needs no more local writes up to this etag
+	Durable      int64     // the receiver durably has all local writes up to this etag
+	CaughtUpTo   int64     // the receiver has all changes up to this etag, including those of other replicas
+	Relayed      int64     // the receiver needs no relayed changes from this node up to this etag
+	IsRelaying   bool      // this node relays the changes of other replicas without much delay
 	// the changes after Acknowledged
 	Behind         Lag
 	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
@@ -71,7 +71,7 @@ func (l *link) run(ctx context.Context) {
 		return
 	}
 	defer consumer.Close()
-	l.updateState(func(s *LinkState) { s.Confirmed = consumer.Position() })
+	l.updateState(func(s *LinkState) { s.Acknowledged = consumer.Position() })
 	for l.isLeaving {
 		if l.checkRetention(ctx, consumer); retry.Sleep(ctx, backoffMax) != nil {
 			return
@@ -209,7 +209,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	// An error from Close is ignored, because the session's own error says why it ended.
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	sealed, response, outdated, err := l.handshake(ctx, conn)
+	sealed, response, missedDeletes, err := l.handshake(ctx, conn)
 	if sealed != nil {
 		defer sealed.wipe()
 	}
@@ -232,7 +232,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	}
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
-	if outdated {
+	if missedDeletes {
 		s.reader.staleUpTo = peerKnown.Latest(db.Store().LastWriter()).Etag
 	}
 	l.updateState(func(s *LinkState) { s.Feeding, s.Standby = response.Feed, false })
@@ -299,7 +299,7 @@ func (s *session) run(ctx context.Context) error {
 			if s.inFlight == 0 {
 				s.deliveredEtag = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.updateState(func(st *LinkState) {
-					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
+					st.Acknowledged, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
 				})
 				s.markDrained(s.reader.at.Own)
 			}
@@ -401,7 +401,7 @@ func (s *session) handleAck(a ack) error {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}
 	s.deliveredEtag = min(a.To.Own, a.To.Relayed)
-	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.deliveredEtag })
+	s.updateState(func(st *LinkState) { st.Acknowledged, st.Relayed = a.To.Own, s.deliveredEtag })
 	// Do this last, because it wakes the bulk loads that wait for LinkState.Acknowledged to
 	// advance.
 	s.confirm(known)

@@ -352,7 +352,7 @@ func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 // A cluster-wide transaction puts txBody, or deletes the document if txBody is empty. The version
 // that it replaces on B must be kept as a revision if it is a user's concurrent put, but not if it
 // only differs by a counter.
-func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
+func TestSet_KeepsLoserOfConflictWithClusterTxAsRevision(t *testing.T) {
 	check := func(txBody string, hasConcurrentPut bool) {
 		t.Helper()
 		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
@@ -381,7 +381,7 @@ func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
 	check(freshBody, false)
 }
 
-func TestSet_TransactionOverrulesExpiration(t *testing.T) {
+func TestSet_ClusterTxOverrulesExpiration(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t
 		g.replicas[0].putStale(t)

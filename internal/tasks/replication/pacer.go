@@ -37,7 +37,7 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.opts.Pacer != nil && !s.isNeededForWrites(tag) {
 		pause, busy := s.opts.Pacer.reserve()
-		if pause <= 0 || retry.Sleep(ctx, min(pause, loadWindow)) != nil {
+		if pause <= 0 || retry.Sleep(ctx, min(pause, busyWindow)) != nil {
 			return busy
 		}
 	}
@@ -51,7 +51,7 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
-	if since := now.Sub(p.sampledAt); since >= loadWindow {
+	if since := now.Sub(p.sampledAt); since >= busyWindow {
 		count := p.requests()
 		// After a long gap between samples, a few requests suffice to count as busy. That errs in
 		// favor of the clients.

@@ -183,9 +183,9 @@ func (t *peerTracker) publishLocked(save saveDestinations) {
 		if p.isChanged && len(p.Streams) > 0 {
 			t.published++
 			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
-			p.publishSeq, p.isChanged, p.isStored = t.published, false, false
+			p.publishSeq, p.isChanged, p.isRecordStored = t.published, false, false
 		}
-		if p.record != nil && !p.isStored {
+		if p.record != nil && !p.isRecordStored {
 			save[key] = p.record
 		}
 	}
@@ -212,7 +212,7 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	})
 	for key := range save {
 		if p := t.peers[key]; p != nil {
-			p.isStored = true
+			p.isRecordStored = true
 		}
 	}
 	return nil

@@ -199,7 +199,7 @@ func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 			advanceTime(time.Minute)
 			applyPolicies(g.replicas[1], 7200)
 		}, func() {})
-		wantContent(t, got, nil, []string{"Deleted"})
+		wantDumpContains(t, got, nil, []string{"Deleted"})
 		applyPolicies(c, 7200)
 		g.wantSame()
 		c.wantEntries(t, "Expired", 0)

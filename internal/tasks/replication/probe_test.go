@@ -57,7 +57,7 @@ func (g *group) runOutage(change, recreate func()) string {
 
 // wantDumpContains checks that got, a result of testReplica.dump, contains every string in present
 // and none in absent.
-func wantContent(t *testing.T, got string, present, absent []string) {
+func wantDumpContains(t *testing.T, got string, present, absent []string) {
 	t.Helper()
 	for _, text := range present {
 		if !strings.Contains(got, text) {
@@ -100,7 +100,7 @@ func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
 					replica.appendEntries(t, "carts/1", "both", 2, 4)
 					replica.appendEntries(t, "carts/1", "INC:both", 2, 4)
 				})
-				wantContent(t, got, []string{`"new":true`, "counter both 1\n", "series both"}, []string{"old"})
+				wantDumpContains(t, got, []string{`"new":true`, "counter both 1\n", "series both"}, []string{"old"})
 			})
 		})
 	}
@@ -131,7 +131,7 @@ func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
 			a.put(t, "pages/0", `{}`)
 			a.put(t, "pages/99", `{}`)
 		})
-		wantContent(t, got, []string{"counter views 11\n", "counter views 20\n"}, nil)
+		wantDumpContains(t, got, []string{"counter views 11\n", "counter views 20\n"}, nil)
 		if n := strings.Count(got, "counter views 1\n"); n != 297 {
 			t.Errorf("got %d unchanged counters, want 297", n)
 		}

@@ -132,7 +132,7 @@ func (s *Set) upToDateLinksLocked(q *Quorum) (links []*link) {
 
 // isActiveLocked reports whether the link is sending changes and gets acknowledgements.
 func (l *link) isActiveLocked() bool {
-	return l.state.Connected && !l.state.Standby && !l.isLeaving && !l.flow.stalled
+	return l.state.Connected && !l.state.Standby && !l.isLeaving && !l.throttle.stalled
 }
 
 // UnconfirmedError reports a write that this replica has committed and that no majority has

@@ -140,7 +140,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	if err := conn.Send(acceptKind, text); err != nil {
 		return err
 	}
-	if conn.session += response.Nonce; !response.Census {
+	if conn.sessionNonces += response.Nonce; !response.Census {
 		return nil
 	}
 	return r.receiveCensus(ctx, conn, peerSettled)

@@ -16,7 +16,7 @@ func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	if s.confirmed == nil {
 		s.confirmed = make(chan struct{})
 	}
-	if s.hasMembers && len(s.members) == 0 {
+	if s.knowsMembers && len(s.members) == 0 {
 		return math.MaxInt64, true, s.confirmed
 	}
 	for _, l := range s.links {
@@ -55,7 +55,7 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 	if s.confirmed == nil {
 		s.confirmed = make(chan struct{})
 	}
-	complete = s.hasMembers
+	complete = s.knowsMembers
 	for tag, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected {

@@ -23,7 +23,7 @@ type sealedConn struct {
 	sendKeys, receiveKeys *crypt.ExternalKeys // nil if the database is not encrypted
 	// sessionNonces identifies the session. It is the nonce of the opening request, followed by the
 	// nonce of the openResponse once there is one.
-	session               string
+	sessionNonces         string
 	localSide, remoteSide byte   // clientSide or serverSide
 	sent, received        uint64 // numbers of sealed messages so far, which serve as sequence numbers
 }
@@ -43,8 +43,8 @@ var errKeyMismatch = errors.New("the replicas of this encrypted database have di
 var errRedacted = errors.New("the other node cannot go on: see its log")
 
 // newSealedConn returns a sealedConn for one side of a session.
-func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, session string) *sealedConn {
-	sealed := &sealedConn{Conn: conn, localSide: localSide, remoteSide: remoteSide, session: session}
+func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, requestNonce string) *sealedConn {
+	sealed := &sealedConn{Conn: conn, localSide: localSide, remoteSide: remoteSide, sessionNonces: requestNonce}
 	if s.opts.Keys != nil {
 		sealed.sendKeys, sealed.receiveKeys = s.opts.Keys(), s.opts.Keys()
 	}
@@ -71,7 +71,7 @@ func (s *Set) newNonce() string {
 // associatedData returns the AEAD associated data of a message. It binds the message to its
 // session, direction, kind and sequence number, so it cannot be replayed elsewhere.
 func (c *sealedConn) associatedData(side, kind byte, number uint64) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), c.session...)
+	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), c.sessionNonces...)
 }
 
 // Send seals and sends a message.

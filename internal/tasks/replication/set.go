@@ -83,9 +83,9 @@ type Set struct {
 	links   map[string]*link // by tag
 	members []Member
 	// SetMembers has been called, even if with no members; stays false if Options.HandsOver is set
-	hasMembers bool
-	stopping   map[string]chan struct{} // by tag; closed when the last stopped link has exited
-	traffic    Traffic
+	knowsMembers bool
+	stopping     map[string]chan struct{} // by tag; closed when the last stopped link has exited
+	traffic      Traffic
 	// by replica ID, the known vector that came with that replica's latest batch
 	peerKnown map[string]changevector.Vector
 	// closed and replaced when peerKnown or appliedTxVector changes, or when this replica adds
@@ -168,8 +168,8 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 	}
 	s.members = slices.Clone(members)
 	all := slices.Concat(members, leaving)
-	if !s.hasMembers && !s.opts.HandsOver {
-		s.hasMembers = true
+	if !s.knowsMembers && !s.opts.HandsOver {
+		s.knowsMembers = true
 		s.removeStaleConsumersLocked(all)
 	}
 	s.opts.DB.Store().SetGrouped(len(all) > 0)
@@ -281,7 +281,7 @@ func (s *Set) States() []LinkState {
 		state := l.state
 		l.mu.Unlock()
 		if len(s.backlog.samples) > 0 {
-			state.Behind = s.lagAfterLocked(state.Confirmed)
+			state.Behind = s.lagAfterLocked(state.Acknowledged)
 			state.Behind.Duration = min(state.Behind.Duration, s.opts.Now().Sub(state.Since))
 			state.IsRelaying = s.backlog.isRelaying(&state, s.opts.Now())
 		}

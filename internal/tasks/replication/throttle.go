@@ -41,11 +41,11 @@ type progressSample struct {
 }
 
 // linkThrottle is the throttle's state for one link. It is guarded by link.mu.
-type linkFlow struct {
+type linkThrottle struct {
 	// when the receiver last acknowledged a batch or accepted a session
-	ackedAt              time.Time
-	stalled              bool  // a load has waited loadStallTimeout for an acknowledgement
-	confirmedAtAdmission int64 // LinkState.Acknowledged at the last admission
+	ackedAt                 time.Time
+	stalled                 bool  // a load has waited loadStallTimeout for an acknowledgement
+	acknowledgedAtAdmission int64 // LinkState.Acknowledged at the last admission
 }
 
 // Throttle blocks until a load may write its next batch. The only error is ctx.Err().
@@ -98,7 +98,7 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 	t.admittedAt = now
 	t.admittedEtag = max(t.admittedEtag, lastEtag)
 	for _, l := range s.links {
-		l.updateState(func(st *LinkState) { l.flow.confirmedAtAdmission = st.Confirmed })
+		l.updateState(func(st *LinkState) { l.throttle.acknowledgedAtAdmission = st.Acknowledged })
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 		l.mu.Lock()
 		if quorum.includes(tag) && l.isActiveLocked() {
 			etags = append(etags, max(l.state.Durable, l.drainedEtag))
-			counts = append(counts, l.state.Confirmed-l.flow.confirmedAtAdmission)
+			counts = append(counts, l.state.Acknowledged-l.throttle.acknowledgedAtAdmission)
 		}
 		l.mu.Unlock()
 	}
@@ -154,8 +154,8 @@ func (s *Set) markStalled(lastEtag int64) {
 	defer s.mu.Unlock()
 	for _, l := range s.links {
 		l.updateState(func(st *LinkState) {
-			if max(st.Durable, l.drainedEtag) < lastEtag && now.Sub(l.flow.ackedAt) >= loadStallTimeout {
-				l.flow.stalled = true
+			if max(st.Durable, l.drainedEtag) < lastEtag && now.Sub(l.throttle.ackedAt) >= loadStallTimeout {
+				l.throttle.stalled = true
 			}
 		})
 	}

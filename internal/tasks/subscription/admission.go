@@ -83,7 +83,7 @@ func (r *run) admit(opts WorkerOptions, kind workerKind) (*Worker, error) {
 	}
 	w := &Worker{
 		run: r, opts: opts, kind: kind, connectedAt: hub.opts.Now(), batchSize: pacedDocsMin,
-		admitted: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
+		accepted: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	hub.mu.Lock()
 	defer hub.mu.Unlock()
@@ -142,7 +142,7 @@ func (r *run) isTakeOverPendingLocked() bool {
 
 func (r *run) acceptLocked(w *Worker) {
 	r.workers = append(r.workers, w)
-	close(w.admitted)
+	close(w.accepted)
 }
 
 // promoteStandbyLocked accepts the first standby worker if no worker is accepted. Otherwise it ends
@@ -172,11 +172,11 @@ func (r *run) promoteStandbyLocked() {
 
 // forceTakeOver runs takeOverWait after the newcomer has connected. It ends the incumbent, even if
 // the incumbent has not acknowledged its batch yet, unless the newcomer has left in the meantime.
-func (r *run) forceTakeOver(old, newcomer *Worker) {
+func (r *run) forceTakeOver(incumbent, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if newcomer.err == nil {
-		old.endLocked(r.takenOverError(newcomer))
+		incumbent.endLocked(r.takenOverError(newcomer))
 	}
 }
 

@@ -126,7 +126,7 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 		}
 		return nil, &BatchExpiredError{Name: r.def.Name, Batch: batchID}
 	}
-	byID, err := r.indexFailures(d.batch, failed)
+	byID, err := r.failuresByID(d.batch, failed)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 // failuresByID validates the failures, and returns them by case-folded document ID (see foldID).
 // Every ID must be in the batch. Otherwise a mistyped ID would go unnoticed, and the document that
 // has failed would count as handled.
-func (r *run) indexFailures(b *Batch, failed []Failure) (map[string]Failure, error) {
+func (r *run) failuresByID(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil
 	}

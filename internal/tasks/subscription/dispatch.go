@@ -208,10 +208,10 @@ func (d *dispatcher) assign(del *delivery) {
 // stallReason, and ends a worker that has set CloseWhenNoDocsLeft. If that worker is polling, it is
 // ended at once. Otherwise it is ended only if no document is unread, in flight or waiting for a
 // retry.
-func (d *dispatcher) handleEmptyFill(served *Worker) error {
+func (d *dispatcher) handleEmptyFill(servedWorker *Worker) error {
 	isDrained := d.queue.count == 0 && !d.hasUnloadedRetries && d.cursor.CaughtUp()
 	// Advance first, so that the status shows the final position once the worker has ended.
-	if isDrained && served.opts.CloseWhenNoDocsLeft && d.positionDirty {
+	if isDrained && servedWorker.opts.CloseWhenNoDocsLeft && d.positionDirty {
 		if err := d.advance(); err != nil {
 			return err
 		}
@@ -219,7 +219,7 @@ func (d *dispatcher) handleEmptyFill(served *Worker) error {
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	if d.stallReason = ""; d.queue.isPaused() {
-		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
+		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.storedRetries))
 	}
 	// Only servedWorker may be ended now. Another worker may have made its request after the
 	// snapshot was taken, and must not miss documents written in between. Such a worker is moved to
@@ -229,8 +229,8 @@ func (d *dispatcher) handleEmptyFill(served *Worker) error {
 	})
 	switch {
 	case i < 0:
-	case d.requesting[i] == served:
-		served.endLocked(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
+	case d.requesting[i] == servedWorker:
+		servedWorker.endLocked(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
 	default:
 		d.requesting[0], d.requesting[i] = d.requesting[i], d.requesting[0]
 		d.wakeDispatcher()
@@ -249,9 +249,9 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 		defer timer.Stop()
 		timeout = timer.C
 	}
-	var listWritten, sourceWritten <-chan struct{}
+	var recordWritten, sourceWritten <-chan struct{}
 	if hasRequest {
-		listWritten = d.listWritten
+		recordWritten = d.recordWritten
 	}
 	// Watch the source collection too: a delete makes a retry or dead letter obsolete, and the
 	// cursor may not report deletes.
@@ -271,7 +271,7 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	select {
 	case <-d.wake:
 	case <-timeout:
-	case <-listWritten:
+	case <-recordWritten:
 	case <-sourceWritten:
 	case <-watchCtx.Done():
 	}

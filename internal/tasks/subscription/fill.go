@@ -33,7 +33,7 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	builder := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.getBuffer()}, startedAt: time.Now(), bytesMax: budget.grantBatch()}
 	defer budget.Add(-builder.bytesMax)
 	db := d.hub.opts.DB
-	d.snapshotAt, d.listWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
+	d.snapshotAt, d.recordWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
 	var includes query.BatchIncludes
 	err = db.View(func(tx *storage.ReadTx) (err error) {
 		builder.tx = tx
@@ -61,7 +61,7 @@ func (b *batchBuilder) build(ctx context.Context, req batchRequest) (includes qu
 	if err := b.syncRetries(b.tx); err != nil {
 		return includes, err
 	}
-	if b.progressed, err = b.clearDeleted(b.tx); err != nil {
+	if b.progressed, err = b.clearRecordsOfDeleted(b.tx); err != nil {
 		return includes, err
 	}
 	b.queue.compact()
@@ -156,7 +156,7 @@ func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 // the batch if the selection admits it. A row that is already stored as a retry or dead letter is
 // skipped.
 func (b *batchBuilder) addRow(r *feed.Row) error {
-	if isStored, err := b.clearOutdated(b.tx, r); err != nil || isStored {
+	if isStored, err := b.reconcileWithRecord(b.tx, r); err != nil || isStored {
 		return err
 	}
 	buffer, match, err := b.appendItem(b.buffer, b.matches, r)

@@ -127,7 +127,7 @@ func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind wo
 		return nil, err
 	}
 	select {
-	case <-w.admitted:
+	case <-w.accepted:
 		r.task.Connected()
 		return w, nil
 	case <-w.done:

@@ -240,7 +240,7 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 	// The entries that are not stored as retries must fit the read-ahead limit, with one exception:
 	// a retry that becomes stale in flight stays in the queue, but no longer counts as stored. At
 	// most four batches of ten are in flight.
-	if len(batch) > size || m.q.count-len(m.q.stored) > m.opts.readAheadMax+4*10 {
+	if len(batch) > size || m.q.count-len(m.q.storedRetries) > m.opts.readAheadMax+4*10 {
 		m.failf("a limit is exceeded: %d documents in a batch of at most %d, and %d in the queue", len(batch), size, m.q.count)
 	}
 	for i, e := range batch {
@@ -350,7 +350,7 @@ func (m *queueModel) drain() {
 			m.failf("%v was never handled, and is not a dead letter", v.row)
 		}
 	}
-	if n := cmp.Or(len(m.q.docs), len(m.q.keys), len(m.q.stored), m.q.inFlight); n != 0 {
+	if n := cmp.Or(len(m.q.docs), len(m.q.keys), len(m.q.storedRetries), m.q.inFlight); n != 0 {
 		m.failf("the empty queue still tracks %d groups, retries or entries in flight, want 0", n)
 	}
 }

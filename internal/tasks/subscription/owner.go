@@ -78,7 +78,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		switch {
 		case closed:
 			return nil, closingError(def.Name)
-		case r != nil && r.def.Etag == def.Etag && !isClosed(r.ending):
+		case r != nil && r.def.Etag == def.Etag && !isClosed(r.canceled):
 			return r, nil
 		}
 		hasLeader, leaderChanged := h.opts.Cluster.HasLeader()

@@ -34,13 +34,13 @@ type queue struct {
 	queueOptions
 	effects
 
-	entries  []*entry // sorted by etag after compact, which also drops the removed ones
-	unsorted bool
-	docs     map[string]*orderGroup    // by folded ID
-	keys     map[string]*orderGroup    // by ordering key
-	stored   map[deadletter.Key]*entry // the entries that are stored as retries in the database
-	count    int                       // number of entries that are not removed
-	inFlight int                       // number of entries in flight
+	entries       []*entry // sorted by etag after compact, which also drops the removed ones
+	unsorted      bool
+	docs          map[string]*orderGroup    // by folded ID
+	keys          map[string]*orderGroup    // by ordering key
+	storedRetries map[deadletter.Key]*entry // the entries that are stored as retries in the database
+	count         int                       // number of entries that are not removed
+	inFlight      int                       // number of entries in flight
 
 	nextSeq int // sequence number for the next feed row that becomes an entry; used to measure the read-ahead
 	// sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
@@ -70,11 +70,11 @@ type entry struct {
 	// it has none
 	groups [2]*orderGroup
 
-	open     bool // the row is open in the cursor, and holds the position back
-	stored   bool // stored as a retry in the database, so it need not hold the position back
-	inFlight bool
-	stale    bool // in flight, but a newer version has been read
-	removed  bool
+	open          bool // the row is open in the cursor, and holds the position back
+	storedAsRetry bool // stored as a retry in the database, so it need not hold the position back
+	inFlight      bool
+	stale         bool // in flight, but a newer version has been read
+	removed       bool
 
 	due    time.Time // earliest time of the next delivery
 	tries  int       // failed deliveries, which count against queueOptions.triesMax
@@ -107,7 +107,7 @@ type effects struct {
 }
 
 func newQueue(opts queueOptions) *queue {
-	return &queue{queueOptions: opts, docs: map[string]*orderGroup{}, keys: map[string]*orderGroup{}, stored: map[deadletter.Key]*entry{}}
+	return &queue{queueOptions: opts, docs: map[string]*orderGroup{}, keys: map[string]*orderGroup{}, storedRetries: map[deadletter.Key]*entry{}}
 }
 
 // takeEffects returns the accumulated effects and resets them.
@@ -134,7 +134,7 @@ func (q *queue) isReadAheadFull() bool { return q.nextSeq-q.oldestOpenSeq >= q.r
 // continues while some retries have etags beyond q.readTo, because those cannot be sent until the
 // feed has been read that far (see selection.admits).
 func (q *queue) isPaused() bool {
-	return len(q.stored) >= q.pauseThreshold && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
+	return len(q.storedRetries) >= q.pauseThreshold && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
 }
 
 // add queues a feed row for delivery. The row supersedes an older version of its document.
@@ -173,7 +173,7 @@ func (q *queue) skip(etag int64) {
 func (q *queue) markCaughtUp(etag int64) bool {
 	prevReadTo := q.readTo
 	q.readTo = etag
-	return len(q.stored) > 0 && prevReadTo < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > prevReadTo })
+	return len(q.storedRetries) > 0 && prevReadTo < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > prevReadTo })
 }
 
 // supersedeDocument supersedes the queued version of a document, if there is one.
@@ -214,7 +214,7 @@ func (q *queue) complete(e *entry) {
 // that entry becomes the retry. An entry for another version is abandoned.
 func (q *queue) loadRetry(r row, tries int, due time.Time) {
 	key := q.recordKey(r.id, r.vector)
-	e := q.stored[key]
+	e := q.storedRetries[key]
 	if group := q.docs[key.ID]; e == nil && group != nil && !q.revisions {
 		e = group.newest // the row may have been read from the feed before its retry was replicated here
 	}
@@ -228,14 +228,14 @@ func (q *queue) loadRetry(r row, tries int, due time.Time) {
 	if e.stale {
 		return
 	}
-	e.stored, e.tries, e.sends, e.due, q.stored[key] = true, tries, max(e.sends, tries), due, e
+	e.storedAsRetry, e.tries, e.sends, e.due, q.storedRetries[key] = true, tries, max(e.sends, tries), due, e
 }
 
 // discardRetry abandons an entry whose retry record was removed or replaced by another writer.
 func (q *queue) discardRetry(e *entry) {
-	if e.stored {
-		delete(q.stored, q.recordKey(e.id, e.vector))
-		e.stored = false
+	if e.storedAsRetry {
+		delete(q.storedRetries, q.recordKey(e.id, e.vector))
+		e.storedAsRetry = false
 	}
 	q.supersede(e)
 }
@@ -324,17 +324,17 @@ func (q *queue) compact() {
 // shrink releases the memory of an empty queue, which its maps would otherwise keep.
 func (q *queue) shrink() {
 	if q.count == 0 && cap(q.entries) > pacedDocsMin {
-		q.entries, q.docs, q.keys, q.stored = nil, map[string]*orderGroup{}, map[string]*orderGroup{}, map[deadletter.Key]*entry{}
+		q.entries, q.docs, q.keys, q.storedRetries = nil, map[string]*orderGroup{}, map[string]*orderGroup{}, map[deadletter.Key]*entry{}
 	}
 }
 
 // nextDue returns the earliest due time of a retry after now, or the zero time if there is none.
 func (q *queue) nextDue(now time.Time) (earliest time.Time) {
-	if len(q.stored) == 0 {
+	if len(q.storedRetries) == 0 {
 		return earliest
 	}
 	for _, e := range q.entries {
-		if e.stored && e.due.After(now) && (earliest.IsZero() || e.due.Before(earliest)) {
+		if e.storedAsRetry && e.due.After(now) && (earliest.IsZero() || e.due.Before(earliest)) {
 			earliest = e.due
 		}
 	}

@@ -32,7 +32,7 @@ type retrySync struct {
 
 	// These channels are closed by the first write after that snapshot: recordWritten by a write of
 	// a record, and sourceWritten by a write to the subscribed collection.
-	listWritten, sourceWritten <-chan struct{}
+	recordWritten, sourceWritten <-chan struct{}
 }
 
 // syncRetries updates the retries in the queue to match the snapshot tx. It loads the records
@@ -47,7 +47,7 @@ func (d *dispatcher) syncRetries(tx storage.Tx) error {
 	if d.syncedTo, err = store.LastEtag(tx); err != nil {
 		return err
 	}
-	if d.hasRecords = !isEmpty; isEmpty && len(d.queue.stored) == 0 {
+	if d.hasRecords = !isEmpty; isEmpty && len(d.queue.storedRetries) == 0 {
 		d.hasUnloadedRetries, d.needsRecheck = false, false
 		return nil
 	}
@@ -76,7 +76,7 @@ func (d *dispatcher) syncRetries(tx storage.Tx) error {
 // queue lacks.
 func (d *dispatcher) recheck(tx storage.Tx) error {
 	defer func() { d.checkedAt = time.Now() }()
-	for key, e := range d.queue.stored {
+	for key, e := range d.queue.storedRetries {
 		_, ok, err := d.list.Get(tx, key)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 			d.queue.discardRetry(e)
 		}
 	}
-	if d.needsRecheck = false; !d.hasUnloadedRetries || len(d.queue.stored) >= retriesPauseThreshold {
+	if d.needsRecheck = false; !d.hasUnloadedRetries || len(d.queue.storedRetries) >= retriesPauseThreshold {
 		return nil
 	}
 	d.hasUnloadedRetries = false
@@ -96,7 +96,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 		if err != nil {
 			return err
 		}
-		if len(d.queue.stored) >= loadedRetriesMax {
+		if len(d.queue.storedRetries) >= loadedRetriesMax {
 			d.hasUnloadedRetries = true
 			break
 		}
@@ -110,7 +110,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
 	key := q.recordKey(record.ID, record.ChangeVector)
-	e := q.stored[key]
+	e := q.storedRetries[key]
 	switch {
 	case record.Revision != q.revisions: // the query was changed to or from revisions after the record was written
 		if !record.Dead {
@@ -122,7 +122,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 			q.discardRetry(e)
 		}
 		return nil
-	case e == nil && len(q.stored) >= loadedRetriesMax:
+	case e == nil && len(q.storedRetries) >= loadedRetriesMax:
 		d.hasUnloadedRetries = true
 		return nil
 	}
@@ -165,7 +165,7 @@ func (d *dispatcher) loadRecordRow(tx storage.Tx, record *deadletter.Entry) (fee
 // loadEntryRow reads the row of an entry that is about to be sent. ok is false if the row has
 // changed or its retry was discarded; the entry has then been removed from the queue.
 func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
-	if !e.stored {
+	if !e.storedAsRetry {
 		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
 			d.queue.supersede(e)
 			return r, false, nil
@@ -187,7 +187,7 @@ func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool,
 // reconcileWithRecord compares a feed row with the record for its document, if there is one. If the
 // record refers to this version or a later one, reconcileWithRecord makes the queue skip the row,
 // and returns true. Otherwise the record is outdated, and its removal is scheduled.
-func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
+func (d *dispatcher) reconcileWithRecord(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
 	if !d.hasRecords {
 		return false, nil
 	}
@@ -207,12 +207,12 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 // clearRecordsOfDeleted schedules the removal of the records of deleted documents. This is needed
 // only if the subscription's feed omits deletes, because reconcileWithRecord handles them
 // otherwise. more reports that there are further deletes to check.
-func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
+func (d *dispatcher) clearRecordsOfDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0
 		for removed, err := range d.hub.opts.DB.Store().RemovedDocuments(tx, d.matcher.Collection(), d.clearedTo) {
 			if err == nil {
-				err = d.clearIfDeleted(tx, removed.ID)
+				err = d.clearRecordIfDeleted(tx, removed.ID)
 			}
 			if rows, d.clearedTo = rows+1, removed.Etag; err != nil || rows == fillRowsMax {
 				return true, err
@@ -223,7 +223,7 @@ func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	return false, nil
 }
 
-func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
+func (d *dispatcher) clearRecordIfDeleted(tx storage.Tx, id string) error {
 	key := d.queue.recordKey(id, "")
 	record, ok, err := d.list.Get(tx, key)
 	if err != nil || !ok {

@@ -17,10 +17,10 @@ type run struct {
 	task Task
 	wake chan struct{} // wakes the dispatcher; capacity 1
 	// canceled is closed when the run is canceled. Its workers are ended only later, in run.end.
-	ending   <-chan struct{}
-	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when the run is canceled
-	cancel   context.CancelFunc
-	ended    chan struct{} // closed when the workers have been ended and err is set
+	canceled    <-chan struct{}
+	afterCancel func(func()) (stop func() bool) // like context.AfterFunc, for when the run is canceled
+	cancel      context.CancelFunc
+	ended       chan struct{} // closed when the workers have been ended and err is set
 
 	// The fields below are guarded by Hub.mu.
 	err          error // the error with which the workers were ended; nil until then
@@ -44,8 +44,8 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (deliv
 	runCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r := &run{
-		hub: h, def: def, task: task, wake: make(chan struct{}, 1), ending: runCtx.Done(), cancel: cancel, ended: make(chan struct{}),
-		deliveries: map[string]*delivery{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(runCtx, f) },
+		hub: h, def: def, task: task, wake: make(chan struct{}, 1), canceled: runCtx.Done(), cancel: cancel, ended: make(chan struct{}),
+		deliveries: map[string]*delivery{}, afterCancel: func(f func()) func() bool { return context.AfterFunc(runCtx, f) },
 	}
 	if !h.register(r) {
 		// the hub is closed, so the task is about to stop; returning now would only cause another

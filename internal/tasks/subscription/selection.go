@@ -75,7 +75,7 @@ func (s *selection) admits(e *entry) bool {
 	ok := !e.isBlocked(s.round) && (e.batchSizeMax == 0 || len(s.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
 	// have to be redelivered first.
-	ok = ok && (!e.stored || !e.due.After(s.now) && e.etag <= s.q.readTo)
+	ok = ok && (!e.storedAsRetry || !e.due.After(s.now) && e.etag <= s.q.readTo)
 	for i, group := range e.orderGroups() {
 		inThisBatch := group.sentRound == s.round
 		ok = ok && (inThisBatch || group.inFlight == 0 && (i == 0 || s.keysLeft > 0))

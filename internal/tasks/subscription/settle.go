@@ -122,7 +122,7 @@ func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	}
 	record := q.store(e, now, failure.Error)
 	record.Dead, record.NextTry = true, time.Time{}
-	delete(q.stored, q.recordKey(e.id, e.vector))
+	delete(q.storedRetries, q.recordKey(e.id, e.vector))
 	q.remove(e)
 }
 
@@ -145,17 +145,17 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 	if e.open {
 		q.dropped = append(q.dropped, e.etag)
 	}
-	e.open, e.stored, q.stored[key] = false, true, e
+	e.open, e.storedAsRetry, q.storedRetries[key] = false, true, e
 	return record
 }
 
 // unstore schedules the removal of the entry's retry record, if it has one.
 func (q *queue) unstore(e *entry) {
-	if e.stored {
+	if e.storedAsRetry {
 		key := q.recordKey(e.id, e.vector)
-		delete(q.stored, key)
+		delete(q.storedRetries, key)
 		q.scheduleWrite(key, nil)
-		e.stored = false
+		e.storedAsRetry = false
 	}
 }
 
@@ -172,17 +172,17 @@ func (q *queue) scheduleWrite(key deadletter.Key, record *deadletter.Entry) {
 // the database as retries with no failed delivery, which closes their rows. Otherwise one failing
 // ordering key would stall all others for the duration of its backoff.
 func (q *queue) spillBlocked(now time.Time) {
-	if q.compact(); !q.isReadAheadFull() || len(q.stored) == 0 {
+	if q.compact(); !q.isReadAheadFull() || len(q.storedRetries) == 0 {
 		return
 	}
 	q.round++
 	for _, e := range q.entries {
 		isBlocked := e.isBlocked(q.round)
-		if e.inFlight || !isBlocked && (!e.stored || !e.due.After(now)) {
+		if e.inFlight || !isBlocked && (!e.storedAsRetry || !e.due.After(now)) {
 			continue
 		}
 		e.block(q.round)
-		if !e.stored {
+		if !e.storedAsRetry {
 			e.due = now
 			q.store(e, now, "waiting for the retry of an earlier document with the same ordering key")
 		}

@@ -24,7 +24,7 @@ type Worker struct {
 	kind        workerKind
 	connectedAt time.Time
 	// accepted is closed when the worker is accepted, and so is no longer on standby.
-	admitted chan struct{}
+	accepted chan struct{}
 	done     chan struct{} // closed when err is set
 	wake     chan struct{} // signals that the field delivery has changed; capacity 1
 
@@ -119,7 +119,7 @@ func (w *Worker) Confirm(ctx context.Context) error {
 	defer cancel()
 	// Give up when the run is canceled. Otherwise a partitioned node would block here until the
 	// partition heals.
-	defer r.afterEnd(cancel)()
+	defer r.afterCancel(cancel)()
 	err := r.task.Confirm(confirmCtx)
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()

@@ -172,7 +172,7 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 		c.markWritten(commands...)
 	}
 	for part := range slices.Chunk(exchanges, exchangesMax) {
-		if err := c.writeExchanges(ctx, part); err != nil {
+		if err := c.writeCompareExchange(ctx, part); err != nil {
 			return err
 		}
 		c.markWritten(part...)
@@ -191,7 +191,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})
 	case e.exchange != nil:
-		err = c.writeExchanges(ctx, []*entry{e})
+		err = c.writeCompareExchange(ctx, []*entry{e})
 	case e.clusterOp != nil && !c.importer.options.DryRun:
 		err = e.clusterOp()
 	}
@@ -224,7 +224,7 @@ func (c *committer) writeCommands(ctx context.Context, entries []*entry) error {
 	return c.importer.db.Do(ctx, &batchCmd)
 }
 
-func (c *committer) writeExchanges(ctx context.Context, entries []*entry) error {
+func (c *committer) writeCompareExchange(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return nil
 	}

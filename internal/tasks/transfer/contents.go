@@ -108,12 +108,12 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 		return &dump.ChunkError{Hash: c.hash, Msg: "the content has another hash, " + content.Hash.String()}
 	}
 	c.pending = append(c.pending, &content)
-	return imp.countPending(ctx, &content)
+	return imp.countPendingAndFlushIfFull(ctx, &content)
 }
 
 // countPendingAndFlushIfFull counts a content that the caller has just added to pending or inline,
 // and flushes those contents if they have reached pendingContentBytes or pendingContentsMax.
-func (imp *importer) countPending(ctx context.Context, content *bundle.Content) error {
+func (imp *importer) countPendingAndFlushIfFull(ctx context.Context, content *bundle.Content) error {
 	c := &imp.contents
 	imp.batch.counts[dump.Attachments].WrittenCount++
 	if c.pendingBytes += len(content.Rest); c.pendingBytes >= pendingContentBytes || len(c.pending)+len(c.inline) >= pendingContentsMax {

@@ -235,7 +235,7 @@ func (e *exporter) applyTransform(kind dump.Kind, text []byte) ([]byte, error) {
 	}
 	doc := item
 	if kind == dump.Conflicts {
-		if doc, err = parseVersionDoc(item.Root()); err != nil || doc == nil {
+		if doc, err = parseConflictVersionDoc(item.Root()); err != nil || doc == nil {
 			return text, err
 		}
 	}

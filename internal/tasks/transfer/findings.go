@@ -41,12 +41,12 @@ type findings struct {
 	previewFull  bool
 	noCollection bool // some document of a plain file has no collection
 
-	foreign sourceKeys
+	originalKeys originalKeys
 
 	// keyCandidates are the fields that could still be the key. They are taken from the first
 	// document that has no ID.
-	keys        []keyCandidate
-	sampledDocs int // number of documents that the candidates were checked against
+	keyCandidates []keyCandidate
+	sampledDocs   int // number of documents that the candidates were checked against
 }
 
 // keyCandidate is a field that is named like a key, and has had a unique value in every document so
@@ -69,7 +69,7 @@ var (
 // field "id" or "_id" (see originalKeys.checkUnusedKey).
 func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if !f.dryRun {
-		f.foreign.checkUnusedKey(doc)
+		f.originalKeys.checkUnusedKey(doc)
 	}
 	if !f.dryRun || f.sampledDocs == keySampleCount {
 		return
@@ -77,13 +77,13 @@ func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if f.sampledDocs++; f.sampledDocs == 1 {
 		pattern := firstColumnKeyPattern
 		for name := range doc.Root().Fields() {
-			if len(f.keys) < keyCandidatesMax && (keyNamePattern.MatchString(name) || pattern.MatchString(name)) {
-				f.keys = append(f.keys, keyCandidate{name: strings.Clone(name), values: map[string]struct{}{}})
+			if len(f.keyCandidates) < keyCandidatesMax && (keyNamePattern.MatchString(name) || pattern.MatchString(name)) {
+				f.keyCandidates = append(f.keyCandidates, keyCandidate{name: strings.Clone(name), values: map[string]struct{}{}})
 			}
 			pattern = keyNamePattern
 		}
 	}
-	f.keys = slices.DeleteFunc(f.keys, func(k keyCandidate) bool {
+	f.keyCandidates = slices.DeleteFunc(f.keyCandidates, func(k keyCandidate) bool {
 		key, err := extractKey(doc, k.name)
 		if err != nil || docstore.CheckID(key) != nil {
 			return true
@@ -133,13 +133,13 @@ func (imp *importer) fileState() fileState {
 	if f.noCollection {
 		s.SuggestedCollection = collectionFromFileName(imp.options.Source)
 	}
-	if len(f.keys) > 0 && f.sampledDocs > 1 {
-		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, imp.options.generatedPrefix(cmp.Or(imp.options.Collection, s.SuggestedCollection))
+	if len(f.keyCandidates) > 0 && f.sampledDocs > 1 {
+		s.SuggestedID, s.SuggestedIDPrefix = f.keyCandidates[0].name, imp.options.generatedPrefix(cmp.Or(imp.options.Collection, s.SuggestedCollection))
 		s.notes = append(s.notes,
 			fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents",
 				s.SuggestedID, f.sampledDocs))
 	}
-	f.foreign.addNotes(&s)
+	f.originalKeys.addNotes(&s)
 	if f.previewBytes > previewBytesMax {
 		s.notes = append(s.notes, fmt.Sprintf("the preview is limited to %d MiB", previewBytesMax>>20))
 	}

@@ -17,7 +17,7 @@ import (
 
 // originalKeys records what became of the keys that the documents had in the system that wrote the
 // file, so that the report can point out keys that got a prefix, lack one, or were not used.
-type sourceKeys struct {
+type originalKeys struct {
 	// exampleKey is the file's first key that is unique only within its table, such as 1. prefix is
 	// the ID prefix that this key was given, and may be empty.
 	prefix, exampleKey string
@@ -25,7 +25,7 @@ type sourceKeys struct {
 	isUnusedKeyChecked bool
 }
 
-func (k *sourceKeys) recordLocalKey(prefix, key string) {
+func (k *originalKeys) recordTableScopedKey(prefix, key string) {
 	if k.exampleKey == "" {
 		k.prefix, k.exampleKey = prefix, key
 	}
@@ -34,7 +34,7 @@ func (k *sourceKeys) recordLocalKey(prefix, key string) {
 // checkUnusedKey records whether the first document that gets a generated ID has a field "id" or
 // "_id". Plain JSON does not reveal that a database wrote it, so that field is not used as the ID.
 // Users expect their keys to be kept, though, so the report mentions it.
-func (k *sourceKeys) checkUnusedKey(doc jsondoc.Doc) {
+func (k *originalKeys) checkUnusedKey(doc jsondoc.Doc) {
 	if k.isUnusedKeyChecked {
 		return
 	}
@@ -46,7 +46,7 @@ func (k *sourceKeys) checkUnusedKey(doc jsondoc.Doc) {
 	}
 }
 
-func (k *sourceKeys) addNotes(s *fileState) {
+func (k *originalKeys) addNotes(s *fileState) {
 	switch {
 	case k.exampleKey == "":
 	case k.prefix == "":
@@ -97,7 +97,7 @@ func (imp *importer) attachInline(ctx context.Context, list []dump.Attachment, r
 			Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length,
 		})
 		imp.contents.inline = append(imp.contents.inline, &content)
-		if err := imp.countPending(ctx, &content); err != nil {
+		if err := imp.countPendingAndFlushIfFull(ctx, &content); err != nil {
 			return err
 		}
 	}

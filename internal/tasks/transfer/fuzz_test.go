@@ -47,7 +47,7 @@ type importTarget struct {
 
 // newTarget opens a database on fsys. emptyCluster comes from newEmptyCluster; it may be nil if the
 // test reads no compare-exchange values or identities.
-func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *importTarget {
+func newTarget(t testing.TB, fsys vfs.FS, emptyCluster *cluster.Cluster) *importTarget {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
@@ -56,7 +56,7 @@ func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *importTarget
 	})
 	must(t, err)
 	return &importTarget{
-		DB: db, t: t, cluster: fakeCluster{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}},
+		DB: db, t: t, cluster: fakeCluster{emptyCluster: emptyCluster, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}},
 	}
 }
 
@@ -71,16 +71,16 @@ func must(t testing.TB, err error) {
 // maps. Reads do not see those effects: Record returns an empty record, and ViewValues reads from
 // emptyCluster, a real cluster without compare-exchange values or identities.
 type fakeCluster struct {
-	values     *cluster.Cluster
-	exchanges  map[string]string
-	identities map[string]int64
-	record     map[string]string
+	emptyCluster *cluster.Cluster
+	exchanges    map[string]string
+	identities   map[string]int64
+	record       map[string]string
 }
 
 func (c *fakeCluster) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
 
 func (c *fakeCluster) ViewValues(read func(*values.View) error) error {
-	return c.values.ViewValues("db1", read)
+	return c.emptyCluster.ViewValues("db1", read)
 }
 
 func (c *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
@@ -170,9 +170,9 @@ func (tg *importTarget) contents() []string {
 
 // sampleDump returns an export with a few items of most kinds. The fake cluster has no identities
 // or compare-exchange values to export, so one of each is added to the text.
-func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
+func sampleDump(t testing.TB, emptyCluster *cluster.Cluster) []byte {
 	t.Helper()
-	source := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+	source := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
 	defer func() { must(t, source.Close()) }()
 	source.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	for i := range 4 {
@@ -240,8 +240,8 @@ func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions,
 // Besides the file, the fuzzer chooses the dump.Format (0 detects it), the offset at which the
 // reader fails, and a batch size of 1 to 8 items.
 func FuzzImport(f *testing.F) {
-	values := newEmptyCluster(f)
-	file := sampleDump(f, values)
+	emptyCluster := newEmptyCluster(f)
+	file := sampleDump(f, emptyCluster)
 	f.Add(file, uint8(0), uint16(len(file)/2), uint8(3))
 	f.Add(bytes.ReplaceAll(file, []byte(`"users/1"`), []byte(`"users/2"`)), uint8(0), uint16(700), uint8(2))
 	f.Add(bytes.ReplaceAll(file, []byte(`"Size":2`), []byte(`"Size":3`)), uint8(0), uint16(0), uint8(1))
@@ -256,7 +256,7 @@ func FuzzImport(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte, format uint8, breakOffset uint16, batchSize uint8) {
 		o := transfer.ImportOptions{Read: dump.ReadOptions{Format: dump.Format(format % 6)}, ProblemsMax: int64(len(file))}
 		o.SetBatchSize(1 + int(batchSize)%8)
-		uninterrupted, resumed := newTarget(t, memfs.New(memfs.WithoutCrashes()), values), newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+		uninterrupted, resumed := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster), newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
 		defer func() { must(t, errors.Join(uninterrupted.Close(), resumed.Close())) }()
 		report, err := uninterrupted.importFile(bytes.NewReader(file), o)
 		wantAllAccountedFor(t, uninterrupted, file, o, &report)

@@ -60,7 +60,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		e.id = opts.IDPrefix + key
 	case item.LocalID: // the key is unique only within its table, so it needs the collection's prefix
 		prefix := opts.generatedPrefix(collection)
-		imp.findings.foreign.recordLocalKey(prefix, e.id)
+		imp.findings.originalKeys.recordTableScopedKey(prefix, e.id)
 		e.id = prefix + e.id
 	case item.ForeignID:
 		e.id = opts.IDPrefix + e.id
@@ -121,7 +121,7 @@ func (imp *importer) derivedID(item *dump.Item, collection string) string {
 		ids.collection, ids.seed = collection, xxh3.HashString(uncompressedName(imp.options.Source)+"\x00"+strings.ToLower(collection))
 		ids.prefix = imp.options.generatedPrefix(collection) + string(appendBase32(nil, ids.seed, idFileChars)) + "-"
 	}
-	ids.buf = imp.file.AppendRow(ids.buf[:0], item)
+	ids.buf = imp.file.AppendHashInput(ids.buf[:0], item)
 	hash := xxh3.HashSeed(ids.buf, ids.seed)
 	row := strconv.FormatInt(item.Ordinal+1, 10)
 	ids.buf = append(ids.buf[:0], ids.prefix...)

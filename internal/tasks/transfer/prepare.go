@@ -50,7 +50,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		e.command = imp.newRevisionCommand(item.Doc, e)
 		return nil
 	case dump.Conflicts:
-		return imp.prepareVersion(ctx, root, e)
+		return imp.prepareConflictVersion(ctx, root, e)
 	case dump.Attachments:
 		return imp.importChunk(ctx, item)
 	case dump.CounterGroups:
@@ -66,7 +66,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	case dump.Identities:
 		return imp.prepareIdentity(ctx, root, e)
 	case dump.CompareExchange:
-		return imp.prepareExchange(root, e)
+		return imp.prepareCompareExchange(root, e)
 	case dump.Indexes:
 		return imp.prepareIndex(ctx, item.Doc, e)
 	case dump.DatabaseRecord:
@@ -180,9 +180,9 @@ func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) *database.Res
 }
 
 // prepareConflictVersion prepares the import of a conflicting version of a document.
-func (imp *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
+func (imp *importer) prepareConflictVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
-	doc, err := parseVersionDoc(item)
+	doc, err := parseConflictVersionDoc(item)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (imp *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *
 
 // parseConflictVersionDoc returns a copy of the document in a conflicting version, or nil if the
 // version is a delete.
-func parseVersionDoc(version jsondoc.Value) (jsondoc.Doc, error) {
+func parseConflictVersionDoc(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
 		return nil, &dump.ShapeError{Msg: "a version of a document in conflict has Id, a string, and Doc, an object or null"}
@@ -308,7 +308,7 @@ func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e 
 
 // prepareCompareExchange prepares the import of a compare-exchange value. If the value is an atomic
 // guard, it is not copied, but created again for its document (see committer.restoreGuards).
-func (imp *importer) prepareExchange(item jsondoc.Value, e *entry) error {
+func (imp *importer) prepareCompareExchange(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Key")
 	value, _ := item.Field("Value")
 	object, ok := value.Field("Object")

@@ -83,15 +83,15 @@ func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 // again.
 func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	const params = "source=p.csv&collection=P"
-	check := func(first, firstParams, second, secondParams string, documents int64, want transfer.Outcomes) {
+	check := func(first, firstParams, second, secondParams string, wantDocuments int64, want transfer.Outcomes) {
 		t.Helper()
 		tg := newTargetWithoutCluster(t)
 		tg.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		tg.importWithParams(firstParams, first)
 		dryRun := tg.importWithParams(secondParams+"&dryRun=true", second)
 		report, stats := tg.importWithParams(secondParams, second), tg.stats()
-		if report.Outcomes != want || dryRun.Outcomes != want || stats.Documents != documents || stats.Revisions != documents+want.ReplacedCount {
-			t.Errorf("got %+v, dry run %+v, %+v; want %+v and %d documents", report.Outcomes, dryRun.Outcomes, stats, want, documents)
+		if report.Outcomes != want || dryRun.Outcomes != want || stats.Documents != wantDocuments || stats.Revisions != wantDocuments+want.ReplacedCount {
+			t.Errorf("got %+v, dry run %+v, %+v; want %+v and %d documents", report.Outcomes, dryRun.Outcomes, stats, want, wantDocuments)
 		}
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
@@ -131,10 +131,10 @@ func TestImport_WarnsAboutOverwrites(t *testing.T) {
 }
 
 func TestImport_OfDumpIsIdempotent(t *testing.T) {
-	values := newEmptyCluster(t)
-	file := sampleDump(t, values)
+	emptyCluster := newEmptyCluster(t)
+	file := sampleDump(t, emptyCluster)
 	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
-		tg := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+		tg := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
 		tg.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		importDump := func(query string) []string {
 			o := parseOptions(t, query)
@@ -166,11 +166,11 @@ func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 		return r
 	}
 	r := dryRunImport("", strings.NewReader(file))
-	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.Total() != 2 || r.SuggestedID != "Code" ||
+	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.TotalWritten() != 2 || r.SuggestedID != "Code" ||
 		r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
 		t.Errorf("report = %+v, want the values given in the test's comment", r)
 	}
-	if r = dryRunImport("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.Total() != 30 || len(r.Preview) != 20 {
-		t.Errorf("%d documents, %d in the preview; want 30 and 20", r.Total(), len(r.Preview))
+	if r = dryRunImport("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.TotalWritten() != 30 || len(r.Preview) != 20 {
+		t.Errorf("%d documents, %d in the preview; want 30 and 20", r.TotalWritten(), len(r.Preview))
 	}
 }

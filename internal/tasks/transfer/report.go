@@ -170,7 +170,7 @@ func (t *tally) report(message string) Report {
 }
 
 // TotalWritten returns the number of items written, of all types.
-func (r *Report) Total() (n int64) {
+func (r *Report) TotalWritten() (n int64) {
 	for c := range maps.Values(r.Items) {
 		n += c.WrittenCount
 	}

@@ -152,7 +152,7 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 	case dump.RevisionsKept:
 		return true, prepareKeptRevisions(root, e)
 	case dump.Conflicts:
-		return true, prepareVerbatimVersion(root, e)
+		return true, prepareVerbatimConflictVersion(root, e)
 	case dump.CounterGroups:
 		err = prepareCounters(root, e)
 	case dump.TimeSeries:
@@ -246,9 +246,9 @@ func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 
 // prepareVerbatimConflictVersion prepares the restore of a conflicting version of a document, with
 // its original change vector.
-func prepareVerbatimVersion(item jsondoc.Value, e *entry) error {
+func prepareVerbatimConflictVersion(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
-	doc, err := parseVersionDoc(item)
+	doc, err := parseConflictVersionDoc(item)
 	if err != nil {
 		return err
 	}

@@ -106,20 +106,20 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 			put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"n":0,"pad":%q}`, pad))
 		}
 		var file bytes.Buffer
-		writes := 0
-		slowWriter := writerFunc(func(p []byte) (int, error) {
+		puts := 0
+		slowClient := writerFunc(func(p []byte) (int, error) {
 			for range 40 { // the database is written to before the client accepts each piece of the export
-				writes++
-				put(t, db, fmt.Sprintf("docs/%d", writes*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, writes, pad))
+				puts++
+				put(t, db, fmt.Sprintf("docs/%d", puts*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, puts, pad))
 			}
 			return file.Write(p)
 		})
-		report, err := transfer.Export(t.Context(), db, nil, slowWriter, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
+		report, err := transfer.Export(t.Context(), db, nil, slowClient, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "newer snapshot") {
-			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", writes, report)
+			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", puts, report)
 		}
 		copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 		if _, err := transfer.Import(t.Context(), copied, nil, &file,
@@ -152,9 +152,9 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 		t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 	}
 	errBroken := errors.New("connection reset")
-	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
+	brokenFile := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
 	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
-	report, err := transfer.Import(t.Context(), copied, nil, from, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
+	report, err := transfer.Import(t.Context(), copied, nil, brokenFile, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
 	if !errors.Is(err, errBroken) || report.Items["Documents"].WrittenCount == 0 {
 		t.Errorf("Import() returned %v with report %+v, want the reader's error after some documents were written", err, report)
 	}

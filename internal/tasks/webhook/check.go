@@ -17,7 +17,7 @@ func Check(w *state.Webhook) error {
 		return nil
 	}
 	u, err := url.Parse(w.URL)
-	const isSecretValue = "is a secret, not the name of one: store the secret first, and give its name here"
+	const secretAsNameReason = "is a secret, not the name of one: store the secret first, and give its name here"
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 		return &state.InvalidCommandError{
@@ -30,9 +30,9 @@ func Check(w *state.Webhook) error {
 				"verify the signature instead",
 		}
 	case strings.HasPrefix(w.SecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.SecretName", Reason: isSecretValue}
+		return &state.InvalidCommandError{Field: "Webhook.SecretName", Reason: secretAsNameReason}
 	case strings.HasPrefix(w.PreviousSecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Reason: isSecretValue}
+		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Reason: secretAsNameReason}
 	}
 	return nil
 }

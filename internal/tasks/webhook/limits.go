@@ -30,5 +30,5 @@ const (
 	recheckInterval = 2 * time.Second
 	// jitterFractionMax is the largest fraction by which a pause is randomly shortened, so that
 	// subscriptions with the same receiver do not retry in lockstep.
-	jitter = 0.2
+	jitterFractionMax = 0.2
 )

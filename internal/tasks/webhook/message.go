@@ -24,13 +24,13 @@ func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item
 	// The message ID is derived only from values that a failover does not change, so that the
 	// receiver can recognize a repeated message even if another node sends it. It contains no dot,
 	// because dots separate the parts of the signed content.
-	sum, size := sha256.New(), 256+len(batch.Includes)
+	sum, estimatedBytes := sha256.New(), 256+len(batch.Includes)
 	fmt.Fprintf(sum, "%q%d", s.DatabaseID, s.def.ID)
 	for i := range items {
 		fmt.Fprintf(sum, "%q%q", items[i].ID, items[i].ChangeVector)
-		size += len(items[i].Data) + 32
+		estimatedBytes += len(items[i].Data) + 32
 	}
-	body := timestamp.Append(append(make([]byte, 0, size), `{"type":"rookery.documents","timestamp":"`...), time.Now())
+	body := timestamp.Append(append(make([]byte, 0, estimatedBytes), `{"type":"rookery.documents","timestamp":"`...), time.Now())
 	body = jsondoc.AppendString(append(body, `","data":{"Subscription":`...), s.def.Name)
 	body = jsondoc.AppendString(append(body, `,"Database":`...), s.Database)
 	body = append(body, `,"Items":[`...)

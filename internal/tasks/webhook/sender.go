@@ -106,7 +106,7 @@ func (s *sender) wait(ctx context.Context, result postResult) error {
 	if result.kind != resultNotSent {
 		minDelay, maxDelay := s.def.Backoff()
 		s.backoff = retry.Backoff{Min: minDelay, Max: maxDelay}.Next(s.backoff)
-		delay = max(retry.Jitter(s.backoff, jitter*s.Jitter()), result.retryAfter)
+		delay = max(retry.Jitter(s.backoff, jitterFractionMax*s.Jitter()), result.retryAfter)
 		reported = fmt.Errorf("%w; next try at %s", result.err, time.Now().Add(delay).UTC().Format(time.RFC3339))
 	}
 	s.worker.Report(reported)

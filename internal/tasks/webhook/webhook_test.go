@@ -121,13 +121,13 @@ func (fx *fixture) run(t *testing.T) string {
 
 // wantEvents runs the webhook and checks its events. wantReported must be a substring of the errors
 // in fx.reported; if it is empty, there must be no errors.
-func (fx *fixture) wantEvents(t *testing.T, events, reported string) {
+func (fx *fixture) wantEvents(t *testing.T, events, wantReported string) {
 	t.Helper()
 	if got := fx.run(t); got != events {
 		t.Errorf("got  %s\nwant %s", got, events)
 	}
-	if got := strings.Join(fx.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
-		t.Errorf("reported errors = %.300q, want them to contain %q (or none, if that is empty)", got, reported)
+	if got := strings.Join(fx.reported, "\n"); !strings.Contains(got, wantReported) || wantReported == "" && got != "" {
+		t.Errorf("reported errors = %.300q, want them to contain %q (or none, if that is empty)", got, wantReported)
 	}
 }
 

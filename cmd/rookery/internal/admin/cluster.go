@@ -86,9 +86,9 @@ func newClusterCommand() *cobra.Command {
 // newMembershipCommand returns a command named verb that changes one node's membership in the
 // cluster. The command takes a URL and the tag of the node, and sends the tag to the route with the
 // given method and path. It then prints a confirmation that contains pastVerb, such as "promoted".
-func newMembershipCommand(use, short, method, path, pastVerb string) *cobra.Command {
+func newMembershipCommand(verb, short, method, path, pastVerb string) *cobra.Command {
 	return withForceFlag(&cobra.Command{
-		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
+		Use: verb + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeMembership(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), pastVerb)
 		},

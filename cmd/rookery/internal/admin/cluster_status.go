@@ -183,13 +183,13 @@ func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
 // reports the replicas as up to date.
 func (c *clusterReport) lagRows() (rows []any) {
 	type tableRow struct{ Database, From, To, Lag, Pending, Reason string }
-	links, unresponsive := 0, map[string]bool{}
+	linkCount, unresponsive := 0, map[string]bool{}
 	for _, n := range c.Nodes {
 		unresponsive[n.Tag] = !n.Responds
 	}
 	for _, d := range c.Databases {
 		for _, link := range d.Links {
-			links++
+			linkCount++
 			if link.Pending == 0 && (link.Connected || unresponsive[link.From] || unresponsive[link.To]) {
 				continue
 			}
@@ -204,7 +204,7 @@ func (c *clusterReport) lagRows() (rows []any) {
 			rows = append(rows, row)
 		}
 	}
-	if len(rows) == 0 && links > 0 && !slices.Contains(slices.Collect(maps.Values(unresponsive)), true) {
+	if len(rows) == 0 && linkCount > 0 && !slices.Contains(slices.Collect(maps.Values(unresponsive)), true) {
 		rows = append(rows, struct{ Replication string }{"All replicas are up to date."})
 	}
 	return rows

@@ -61,7 +61,7 @@ func newDatabaseCommand() *cobra.Command {
 		newDatabaseStatsCommand(),
 		newCollectionsCommand(),
 		newStorageCommand(),
-		newRecordCommand(),
+		newDatabaseRecordCommand(),
 		newDatabaseDebugCommand(),
 		newReplicaCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/expiration/config",

@@ -133,7 +133,7 @@ every table and tree.`))
 
 // newDatabaseRecordCommand returns "database record", which prints the database record: the whole
 // configuration of a database, as the cluster stores it.
-func newRecordCommand() *cobra.Command {
+func newDatabaseRecordCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/record",
 		cli.DatabaseCommand("record URL/DATABASE", "Print the whole configuration of a database as JSON", cobra.ExactArgs(1),
 			func(cmd *cobra.Command, db cli.Remote, _ []string) error {

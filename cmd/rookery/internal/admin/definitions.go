@@ -141,7 +141,7 @@ func diffDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	prune, _ := cmd.Flags().GetBool("prune")
 	files, plan, err := compareDefinitions(cmd, db, args[0], prune)
-	changes := plan.count("Create", "Update", "Delete")
+	applicableCount := plan.count("Create", "Update", "Delete")
 	switch {
 	case err != nil:
 		return err
@@ -149,7 +149,7 @@ func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 		return fmt.Errorf("nothing was changed: %s", plan.summary())
 	case len(plan.Changes) == 0:
 		return cli.PrintIfOK(cmd, nil, "No differences.")
-	case changes == 0:
+	case applicableCount == 0:
 		return cli.PrintIfOK(cmd, nil, "Nothing to change: %s.", plan.summary())
 	}
 	if err := cli.Confirm(cmd, "change the definitions of database %q (%s)", db.Name, plan.summary()); err != nil {

@@ -113,9 +113,9 @@ func LooksLikeURL(text string) bool {
 // checkURLArgument returns a usage error if the first argument is not the kind of URL that cmd
 // takes.
 func checkURLArgument(cmd *cobra.Command, args []string) (err error) {
-	switch usage := URLArgument(cmd); {
-	case usage == "" || len(args) == 0 || strings.Contains(usage, "|") && !LooksLikeURL(args[0]):
-	case usage == "URL/DATABASE":
+	switch urlForm := URLArgument(cmd); {
+	case urlForm == "" || len(args) == 0 || strings.Contains(urlForm, "|") && !LooksLikeURL(args[0]):
+	case urlForm == "URL/DATABASE":
 		_, err = ParseDatabaseURL(args[0])
 	default:
 		_, err = ParseAddress(args[0], "http")
@@ -133,8 +133,8 @@ func checkURLArgument(cmd *cobra.Command, args []string) (err error) {
 //     GET.
 //   - Otherwise any database name is dropped.
 func normalizeURLArgument(cmd *cobra.Command, args []string) error {
-	usage := URLArgument(cmd)
-	if usage == "" || len(args) == 0 || strings.Contains(usage, "|") && !LooksLikeURL(args[0]) {
+	urlForm := URLArgument(cmd)
+	if urlForm == "" || len(args) == 0 || strings.Contains(urlForm, "|") && !LooksLikeURL(args[0]) {
 		return nil
 	}
 	a, err := ParseAddress(args[0], DefaultScheme(cmd))
@@ -144,7 +144,7 @@ func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 	switch route := cmd.Annotations[routeAnnotation]; {
 	case a.Path != "" && a.Database == "":
 		args[0] = a.Server + "/" + a.Path
-	case strings.Contains(usage, "DATABASE") || strings.Contains(route, "{db}"):
+	case strings.Contains(urlForm, "DATABASE") || strings.Contains(route, "{db}"):
 		args[0] = a.Remote().BaseURL
 	case a.Path != "" && ServesAPI(cmd, a.Server+"/"+a.Path):
 		args[0] = a.Server + "/" + a.Path

@@ -117,9 +117,9 @@ func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {
 }
 
 // ReadFileOrStdin reads the named file, or stdin if name is "-".
-func ReadFileOrStdin(in io.Reader, name string) ([]byte, error) {
+func ReadFileOrStdin(stdin io.Reader, name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(in)
+		return io.ReadAll(stdin)
 	}
 	return os.ReadFile(name)
 }

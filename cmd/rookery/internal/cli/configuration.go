@@ -92,9 +92,9 @@ func (c Configuration) run(cmd *cobra.Command, db Remote, _ []string) error {
 	if current == nil {
 		current = c.Default
 	}
-	hasChanges := false
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { hasChanges = hasChanges || f.Changed && f.Name != "output" })
-	if hasChanges {
+	hasChangeFlags := false
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { hasChangeFlags = hasChangeFlags || f.Changed && f.Name != "output" })
+	if hasChangeFlags {
 		if err := c.Change(cmd, current); err != nil {
 			return err
 		}
@@ -116,18 +116,18 @@ func WithEnableFlags(cmd *cobra.Command, feature string) *cobra.Command {
 
 // ApplyEnableFlags sets the property Disabled of config if a flag of [WithEnableFlags] was given. A
 // flag that is set to false acts like the other flag: --enable=false disables.
-func ApplyEnableFlags(cmd *cobra.Command, c Object) {
+func ApplyEnableFlags(cmd *cobra.Command, config Object) {
 	for flag, disables := range map[string]bool{"enable": false, "disable": true} {
 		if on, _ := cmd.Flags().GetBool(flag); cmd.Flags().Changed(flag) {
-			c["Disabled"] = on == disables
+			config["Disabled"] = on == disables
 		}
 	}
 }
 
 // SetIfChanged sets config[name] to value if the user gave the named flag.
-func SetIfChanged(cmd *cobra.Command, flag string, c Object, name string, value any) {
+func SetIfChanged(cmd *cobra.Command, flag string, config Object, name string, value any) {
 	if cmd.Flags().Changed(flag) {
-		c[name] = value
+		config[name] = value
 	}
 }
 

@@ -54,18 +54,18 @@ func flattenProperties(path string, object json.RawMessage) ([]property, error) 
 	for _, name := range r.Names {
 		value := r.Cells[name]
 		var objects []json.RawMessage
-		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
+		isObjectArray := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
 			!slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
-		if !isList && value[0] != '{' {
+		if !isObjectArray && value[0] != '{' {
 			properties = append(properties, property{path + name, FormatCell(value)})
 			continue
 		}
-		if !isList {
+		if !isObjectArray {
 			objects = []json.RawMessage{value}
 		}
 		for i, object := range objects {
 			prefix := path + name + "."
-			if isList {
+			if isObjectArray {
 				prefix = fmt.Sprintf("%s%s[%d].", path, name, i)
 			}
 			inner, err := flattenProperties(prefix, object)

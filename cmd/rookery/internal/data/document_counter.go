@@ -59,9 +59,9 @@ func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter,
 
 // changeCounter applies a change, whose Type is "Increment" or "Delete", to a counter of a
 // document. It returns the counter's new value, or 0 if the response has no value.
-func changeCounter(cmd *cobra.Command, db cli.Remote, id string, operation cli.Object) (int64, error) {
+func changeCounter(cmd *cobra.Command, db cli.Remote, id string, change cli.Object) (int64, error) {
 	var resp struct{ Counters []remoteCounter }
-	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{operation}}}}
+	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{change}}}}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, "/counters", nil, body, &resp); err != nil || len(resp.Counters) == 0 {
 		return 0, err
 	}

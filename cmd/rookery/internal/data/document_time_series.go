@@ -99,16 +99,16 @@ func newTimeSeriesAppendCommand() *cobra.Command {
 			if timestamp.IsZero() {
 				timestamp.Time = time.Now()
 			}
-			entry, operation := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
+			entry, entriesProperty := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
 			if tag != "" {
 				entry["Tag"] = tag
 			}
 			if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
-				operation = "Increments"
+				entriesProperty = "Increments"
 			}
 			return cli.PrintIfOK(cmd,
 				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
-					cli.Object{"Name": args[1], operation: []cli.Object{entry}}, nil),
+					cli.Object{"Name": args[1], entriesProperty: []cli.Object{entry}}, nil),
 				"Entry saved.")
 		})
 	cmd.Flags().Var(&timestamp, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")

@@ -38,14 +38,14 @@ type importWatcher struct {
 // The argument content is the reader from which the upload request takes the file. The server
 // counts as reachable if it responds to a poll, even with an error, or if the request has read more
 // of the file since the previous poll.
-func watchImport(ctx context.Context, db cli.Remote, id string, upload *progressReader, onServerLost func(error)) *importWatcher {
+func watchImport(ctx context.Context, db cli.Remote, id string, content *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	w := &importWatcher{db: db, idParams: url.Values{"id": {id}}, stop: func() { cancel(); wg.Wait() }}
 	wg.Go(func() {
-		for failedPolls, prevBytesRead := 0, int64(0); sleep(ctx, cli.OperationPollMax); prevBytesRead = upload.bytesRead.Load() {
+		for failedPolls, prevBytesRead := 0, int64(0); sleep(ctx, cli.OperationPollMax); prevBytesRead = content.bytesRead.Load() {
 			_, err := w.poll(ctx)
-			if _, responded := errors.AsType[*cli.RemoteError](err); err == nil || responded || upload.bytesRead.Load() != prevBytesRead {
+			if _, responded := errors.AsType[*cli.RemoteError](err); err == nil || responded || content.bytesRead.Load() != prevBytesRead {
 				failedPolls = 0
 			} else if failedPolls++; failedPolls == importFailedPollsMax {
 				onServerLost(err)
@@ -107,16 +107,16 @@ type progressReader struct {
 	total     int64
 	bytesRead atomic.Int64
 
-	mu       sync.Mutex    // mu guards bar, because a request can end while its body is still being read.
-	progress *cli.Progress // nil after the method end has been called
+	mu  sync.Mutex    // mu guards bar, because a request can end while its body is still being read.
+	bar *cli.Progress // nil after the method end has been called
 }
 
 func (r *progressReader) Read(p []byte) (int, error) {
 	n, err := r.src.Read(p)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if done := r.bytesRead.Add(int64(n)); r.total > 0 && r.progress != nil {
-		r.progress.Update(done, r.total)
+	if done := r.bytesRead.Add(int64(n)); r.total > 0 && r.bar != nil {
+		r.bar.Update(done, r.total)
 	}
 	return n, err
 }
@@ -125,16 +125,16 @@ func (r *progressReader) Read(p []byte) (int, error) {
 func (r *progressReader) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.progress != nil {
-		r.progress.End()
-		r.progress = nil
+	if r.bar != nil {
+		r.bar.End()
+		r.bar = nil
 	}
 }
 
 // endProgress erases the progress bar if content is a progressReader, so that a report can be
 // printed.
-func endProgress(file io.Reader) {
-	if reader, ok := file.(*progressReader); ok {
+func endProgress(content io.Reader) {
+	if reader, ok := content.(*progressReader); ok {
 		reader.end()
 	}
 }

@@ -97,7 +97,7 @@ func (r *importRun) withFile(file importFile, verb string, fn func(*progressRead
 		defer f.Close()
 		content = f
 	}
-	reader := &progressReader{src: content, total: file.size, progress: cli.NewProgress(r.cmd.ErrOrStderr(), verb+" "+file.name, time.Now)}
+	reader := &progressReader{src: content, total: file.size, bar: cli.NewProgress(r.cmd.ErrOrStderr(), verb+" "+file.name, time.Now)}
 	defer reader.end()
 	return fn(reader)
 }
@@ -239,8 +239,8 @@ func (r *importRun) dryRunLocally(ctx context.Context, content io.Reader, params
 
 // send streams content to the server as the file of a multipart form, and returns the server's
 // report.
-func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values) (*importReport, error) {
-	defer endProgress(file)
+func (r *importRun) send(ctx context.Context, content io.Reader, params url.Values) (*importReport, error) {
+	defer endProgress(content)
 	body, w := io.Pipe()
 	// Close the pipe on cancellation. Otherwise the canceled request would keep waiting for its
 	// body, because a read from standard input may block indefinitely.
@@ -255,7 +255,7 @@ func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values)
 			part, err = form.CreateFormFile("file", "file")
 		}
 		if err == nil {
-			_, err = io.Copy(part, file)
+			_, err = io.Copy(part, content)
 		}
 		if err == nil {
 			// Do not complete the form after an interrupt. Ctrl-C also ends the program that writes

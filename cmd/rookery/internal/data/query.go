@@ -217,7 +217,7 @@ func (qr *queryRunner) printSummary(resp *queryResponse) {
 
 // post sends the query in text, with the values of its $parameters from qr.params, to path. It
 // calls read with the body of a successful response.
-func (qr *queryRunner) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
+func (qr *queryRunner) post(ctx context.Context, path string, urlParams url.Values, text string, read func(io.Reader) error) error {
 	body := map[string]any{"Query": text, "QueryParameters": qr.params}
 	if qr.flags.wait > 0 {
 		body["WaitForNonStaleResults"], body["WaitForNonStaleResultsTimeout"] = true, qr.flags.wait.Milliseconds()
@@ -226,7 +226,7 @@ func (qr *queryRunner) post(ctx context.Context, path string, params url.Values,
 	if err != nil {
 		return err
 	}
-	resp, err := qr.db.Send(ctx, http.MethodPost, path, params, bytes.NewReader(encoded), "application/json")
+	resp, err := qr.db.Send(ctx, http.MethodPost, path, urlParams, bytes.NewReader(encoded), "application/json")
 	if err != nil {
 		return err
 	}

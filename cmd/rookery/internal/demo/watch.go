@@ -97,7 +97,7 @@ func (d *clusterDemo) viewLocked() (view clusterView) {
 func (d *clusterDemo) printEvents(ctx context.Context) {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
-	var printedTerm, printedIndex uint64
+	var printedTerm, printedLogIndex uint64
 	var printedOwner string
 	for {
 		select {
@@ -114,15 +114,15 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 			}
 			printedTerm = view.election.Term
 		}
-		if view.state == nil || view.state.Index <= printedIndex {
+		if view.state == nil || view.state.Index <= printedLogIndex {
 			continue
 		}
 		for _, decision := range view.state.Decisions() {
-			if printedIndex > 0 && decision.Index > printedIndex {
+			if printedLogIndex > 0 && decision.Index > printedLogIndex {
 				fmt.Fprintln(d.out, "observer:", decision.Text())
 			}
 		}
-		if printedIndex = view.state.Index; view.owner != "" && view.owner != printedOwner {
+		if printedLogIndex = view.state.Index; view.owner != "" && view.owner != printedOwner {
 			printedOwner = view.owner
 			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", printedOwner, sessionsDatabase)
 		}

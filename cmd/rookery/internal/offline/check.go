@@ -156,7 +156,7 @@ func encryptionKeyDir(fsys vfs.FS, dir string) string {
 // fn with the environment and its directory. fn returns a number of problems, and
 // forEachEnvironment returns their sum. An environment that cannot be opened, or for which fn
 // fails, adds to the returned error; the others are still visited.
-func forEachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
+func forEachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, envDir string) (int, error)) (int, error) {
 	dirs, err := findEnvironments(fsys, dir)
 	if err != nil {
 		return 0, err
@@ -165,7 +165,7 @@ func forEachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name 
 }
 
 // visitEnvironments is like forEachEnvironment for a list of directories.
-func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
+func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, envDir string) (int, error)) (int, error) {
 	total := 0
 	var failures []error
 	for _, d := range dirs {

@@ -64,7 +64,7 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check := func(page, want, wantError string) {
+	wantPage := func(page, want, wantError string) {
 		t.Helper()
 		var out bytes.Buffer
 		cmd := newInspectCommand()
@@ -79,7 +79,7 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 			t.Errorf("page %s: error %v, want an error with %q (none if that is empty)", page, err, wantError)
 		}
 	}
-	check("0", "page 0: reserved", "")
-	check("2", "page 2: bitmap", "")
-	check("1000000", "", "page 1000000 is beyond the end")
+	wantPage("0", "page 0: reserved", "")
+	wantPage("2", "page 2: bitmap", "")
+	wantPage("1000000", "", "page 1000000 is beyond the end")
 }

@@ -52,17 +52,17 @@ func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 	createDatabase("b-secret", new(key)) // Pass a copy, because sealing wipes the key.
 	createDatabase("c-plain", nil)
 	createDatabase("d-other", &[salvage.KeyBytes]byte{8})
-	check := func(label string, encryption encryptionFunc, wantFailedCount string, wantSalvaged ...string) {
+	wantSalvage := func(label string, encryption encryptionFunc, wantFailedCount string, wantSalvaged ...string) {
 		t.Helper()
 		var output strings.Builder
-		out := "out " + label
+		outDir := "out " + label
 		s := salvager{w: &output, fs: disk, encryption: encryption}
-		err := s.salvageAll("data", out)
+		err := s.salvageAll("data", outDir)
 		if salvageErr, ok := errors.AsType[*salvageError](err); !ok || salvageErr.code != cli.ExitUsage || !strings.Contains(err.Error(), wantFailedCount+" of 4") {
 			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", label, err, wantFailedCount)
 		}
 		for _, name := range wantSalvaged {
-			dump, err := vfs.ReadFile(disk, path.Join(out, "Databases", name, salvage.DocumentsName))
+			dump, err := vfs.ReadFile(disk, path.Join(outDir, "Databases", name, salvage.DocumentsName))
 			if err != nil || len(dump) == 0 {
 				t.Errorf("%s: %s was not salvaged: %v\n%s", label, name, err, output.String())
 			}
@@ -71,6 +71,6 @@ func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", label, n, 4-len(wantSalvaged), output.String())
 		}
 	}
-	check("without a key", nil, "2", "a-plain", "c-plain")
-	check("with one key", salvage.WithKey(key), "1", "a-plain", "b-secret", "c-plain")
+	wantSalvage("without a key", nil, "2", "a-plain", "c-plain")
+	wantSalvage("with one key", salvage.WithKey(key), "1", "a-plain", "b-secret", "c-plain")
 }

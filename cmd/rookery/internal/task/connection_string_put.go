@@ -31,7 +31,7 @@ type connectionFlags struct {
 	options                                          []string
 	// parquetTarget holds --ssh-key and --host-key for --parquet, whose location has the same form
 	// as a backup target.
-	targets targetFlags
+	parquetTarget targetFlags
 
 	password, apiKey string // read from files or environment variables
 }
@@ -108,8 +108,8 @@ func newConnectionStringPutCommand() *cobra.Command {
 	flags.StringVar(&f.apiKeyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
 	flags.StringVar(&f.certFile, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
 	flags.StringVar(&f.caFile, "target-ca", "", "PEM `file` with the certificate authority of the target")
-	flags.StringVar(&f.targets.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
-	flags.StringVar(&f.targets.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
+	flags.StringVar(&f.parquetTarget.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
+	flags.StringVar(&f.parquetTarget.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/connection-strings", cmd)
 }
 
@@ -298,7 +298,7 @@ func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nod
 }
 
 func (f *connectionFlags) buildParquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
-	dest, err := f.targets.destination(db.BaseURL, location)
+	dest, err := f.parquetTarget.destination(db.BaseURL, location)
 	return connection.String{
 		Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP},
 	}, err

@@ -75,21 +75,21 @@ func (c crash) buildImage(readable, crashable bool) *disk {
 // of survivingEntries; a directory that is missing from that map keeps its durable entries. copyDir
 // visits the names in sorted order, so that node IDs are deterministic.
 func (c crash) copyDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
-	image := newDirectory(result.nextID())
-	result.nodes[image.id] = image
+	copied := newDirectory(result.nextID())
+	result.nodes[copied.id] = copied
 	names := entries[dir]
 	if names == nil {
 		names = dir.durableEntries
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		child := c.copyNode(result, names[name], entries)
-		child.parent, child.name = image, name
-		image.entries[name] = child
+		child.parent, child.name = copied, name
+		copied.entries[name] = child
 		if result.crashable {
-			image.durableEntries[name] = child
+			copied.durableEntries[name] = child
 		}
 	}
-	return image
+	return copied
 }
 
 // copyNode is like copyDir for a node that may be a file or a directory.
@@ -98,13 +98,13 @@ func (c crash) copyNode(result *disk, n *node, entries map[*node]map[string]*nod
 		return c.copyDir(result, n, entries)
 	}
 	data := c.survivingContent(n)
-	image := &node{id: result.nextID(), size: int64(len(data.bytes)), current: data}
+	copied := &node{id: result.nextID(), size: int64(len(data.bytes)), current: data}
 	if result.crashable {
-		image.synced = image.current.share()
+		copied.synced = copied.current.share()
 	}
-	result.nodes[image.id] = image
-	result.used += image.size
-	return image
+	result.nodes[copied.id] = copied
+	result.used += copied.size
+	return copied
 }
 
 // survivingEntries returns the entries, after the crash, of each directory in which at least one
@@ -125,18 +125,18 @@ func (c crash) survivingEntries() map[*node]map[string]*node {
 		}
 		return result[dir]
 	}
-	lostChange := map[*node]bool{}
+	dirHasLostChange := map[*node]bool{}
 	for i, change := range pending {
 		survives := true
 		for _, dir := range change.dirs() {
-			survives = survives && !lostChange[dir] && c.survives(dir, i, len(pending))
+			survives = survives && !dirHasLostChange[dir] && c.survives(dir, i, len(pending))
 		}
 		if survives {
 			change.apply(entriesOf)
 			continue
 		}
 		for _, dir := range change.dirs() {
-			lostChange[dir] = true
+			dirHasLostChange[dir] = true
 		}
 	}
 	return result

@@ -235,7 +235,7 @@ func TestAfterCrash_CallersMayReuseWriteBuffers(t *testing.T) {
 	}
 }
 
-func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
+func TestAfterCrash_DirectoryChangesSurviveInOrder(t *testing.T) {
 	disk := memfs.New()
 	for _, name := range []string{"a", "b"} {
 		f := create(t, disk, name)

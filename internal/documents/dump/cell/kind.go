@@ -211,7 +211,7 @@ func ParseBoolean(cell []byte) (value, ok bool) {
 
 // UnwrapFormula extracts the text from a formula such as ="01234", which keeps a spreadsheet from
 // converting that text. For any other cell, it returns the cell unchanged and false.
-func Formula(cell []byte) (text []byte, ok bool) {
+func UnwrapFormula(cell []byte) (text []byte, ok bool) {
 	if len(cell) < len(`=""`) || cell[0] != '=' || cell[1] != '"' || cell[len(cell)-1] != '"' {
 		return cell, false
 	}

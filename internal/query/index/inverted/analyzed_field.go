@@ -56,7 +56,7 @@ func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	lastPosition, firstBit := 0, uint64(1)
 	for t := range a.Terms(s) {
-		af.terms = appendPlainTerm(af.terms, t.Text, true)
+		af.terms = appendStringTerm(af.terms, t.Text, true)
 		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-lastPosition)<<1|firstBit)
 		lastPosition, firstBit = t.Position, 0
 	}

@@ -14,9 +14,9 @@ import (
 // sortedRun, and merge these runs. The exception is a decade that is written in scientific
 // notation, whose texts must be buffered and sorted.
 type decade struct {
-	from, to   float64
-	digits     int
-	scientific bool
+	from, to      float64
+	integerDigits int
+	scientific    bool
 }
 
 // makeDecades returns all decades. Zero has a decade of its own, because the numbers just above it
@@ -24,13 +24,13 @@ type decade struct {
 // written as 0.x, since they too have one digit before the decimal point.
 func makeDecades() []decade {
 	decades := []decade{
-		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
+		{from: 0, to: math.SmallestNonzeroFloat64, integerDigits: 1},
 		{from: math.SmallestNonzeroFloat64, to: exponentBelow, scientific: true},
-		{from: exponentBelow, to: 10, digits: 1},
+		{from: exponentBelow, to: 10, integerDigits: 1},
 	}
 	from := 10.0
 	for digits := 2; from < exponentFrom; digits++ {
-		decades = append(decades, decade{from: from, to: from * 10, digits: digits})
+		decades = append(decades, decade{from: from, to: from * 10, integerDigits: digits})
 		from *= 10
 	}
 	return append(decades, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
@@ -138,7 +138,7 @@ func (d *decade) scanStart(minText []byte, negative bool) number {
 
 // allowsByte reports whether byte i of an unsigned number in the decade can be c.
 func (d *decade) allowsByte(i int, c byte) bool {
-	if i == d.digits {
+	if i == d.integerDigits {
 		return c == '.'
 	}
 	return c-'0' <= 9
@@ -146,7 +146,7 @@ func (d *decade) allowsByte(i int, c byte) bool {
 
 // maxByteAt returns the largest value that byte i of an unsigned number in the decade can have.
 func (d *decade) maxByteAt(i int) byte {
-	if i == d.digits {
+	if i == d.integerDigits {
 		return '.'
 	}
 	return '9'
@@ -155,23 +155,23 @@ func (d *decade) maxByteAt(i int) byte {
 // padDigits returns the smallest number of the decade whose text starts with prefix, by filling the
 // integer part with zeros. If the parameter above is set and prefix has no fraction, it returns the
 // first number after all numbers that start with prefix.
-func (d *decade) padDigits(digits []byte, above bool) number {
+func (d *decade) padDigits(prefix []byte, above bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
-	if len(digits) > d.digits && d.digits > exactDigits {
+	if len(prefix) > d.integerDigits && d.integerDigits > exactDigits {
 		// drop the fraction: with it, the text is parsed as a float64, which could round the
 		// integer part up
-		digits = digits[:d.digits]
+		prefix = prefix[:d.integerDigits]
 	}
-	if len(digits) > d.digits {
-		n, _ := parseNumber(digits)
+	if len(prefix) > d.integerDigits {
+		n, _ := parseNumber(prefix)
 		return n
 	}
-	if value, err := strconv.ParseInt(string(digits), 10, 64); above && err == nil && value < math.MaxInt64 {
-		digits = strconv.AppendInt(nil, value+1, 10)
-		if len(digits) > d.digits {
+	if value, err := strconv.ParseInt(string(prefix), 10, 64); above && err == nil && value < math.MaxInt64 {
+		prefix = strconv.AppendInt(nil, value+1, 10)
+		if len(prefix) > d.integerDigits {
 			return floatNumber(d.to)
 		}
 	}
-	n, _ := parseNumber(append(bytes.Clone(digits), bytes.Repeat([]byte{'0'}, d.digits-len(digits))...))
+	n, _ := parseNumber(append(bytes.Clone(prefix), bytes.Repeat([]byte{'0'}, d.integerDigits-len(prefix))...))
 	return n
 }

@@ -83,12 +83,12 @@ func (d *dictionary) grow() {
 
 // sortedNumbers returns the dictionary numbers of all terms, in term order. It reuses the memory of
 // buf for the result.
-func (d *dictionary) sortedNumbers(numbers []uint32, arena []byte) []uint32 {
-	numbers = numbers[:0]
+func (d *dictionary) sortedNumbers(buf []uint32, arena []byte) []uint32 {
+	buf = buf[:0]
 	for n := range d.terms {
-		numbers = append(numbers, uint32(n))
+		buf = append(buf, uint32(n))
 	}
-	slices.SortFunc(numbers, func(i, k uint32) int {
+	slices.SortFunc(buf, func(i, k uint32) int {
 		a, b := &d.terms[i], &d.terms[k]
 		switch {
 		case a.head < b.head:
@@ -98,5 +98,5 @@ func (d *dictionary) sortedNumbers(numbers []uint32, arena []byte) []uint32 {
 		}
 		return bytes.Compare(arena[a.term.off:a.term.off+a.term.bytes], arena[b.term.off:b.term.off+b.term.bytes])
 	})
-	return numbers
+	return buf
 }

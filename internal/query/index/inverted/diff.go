@@ -32,7 +32,7 @@ func (c *fieldChanges) hasChanges() bool {
 }
 
 // addLengthChange notes that a row gains or loses a field with the given number of words.
-func (c *fieldChanges) recordLength(change postingChange, words int) {
+func (c *fieldChanges) addLengthChange(change postingChange, words int) {
 	if change.isAdd() {
 		c.lengths = append(c.lengths, countEntry{change.row(), words})
 		c.total.rows, c.total.words = c.total.rows+1, c.total.words+int64(words)
@@ -50,13 +50,13 @@ type termChange struct {
 
 // diffRows computes the posting changes between the stored records and the buffered ones.
 func (f *flushState) diffRows() {
-	for i := range f.changed {
-		if f.changed[i].hasChanges() { // an index may have thousands of fields, most of them unchanged
-			f.changed[i].reset()
+	for i := range f.changesByField {
+		if f.changesByField[i].hasChanges() { // an index may have thousands of fields, most of them unchanged
+			f.changesByField[i].reset()
 		}
 	}
-	if missing := len(f.w.byNumber) - len(f.changed); missing > 0 {
-		f.changed = append(f.changed, make([]fieldChanges, missing)...)
+	if missing := len(f.w.byNumber) - len(f.changesByField); missing > 0 {
+		f.changesByField = append(f.changesByField, make([]fieldChanges, missing)...)
 	}
 	for i := range f.docs {
 		if f.err != nil {
@@ -72,7 +72,7 @@ func (f *flushState) diffRows() {
 func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
-		multiValued := &f.changed[metaField].multiValued
+		multiValued := &f.changesByField[metaField].multiValued
 		if len(doc.old) > 1 {
 			*multiValued = appendChanges(*multiValued, doc.old, removePosting)
 		}
@@ -126,32 +126,32 @@ func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	}
 	var before, after record
 	if old == nil {
-		f.changed[metaField].present = append(f.changed[metaField].present, addPosting(row))
+		f.changesByField[metaField].present = append(f.changesByField[metaField].present, addPosting(row))
 	} else if before, f.err = decodeRecord(old); f.err != nil {
 		return
 	}
 	if updated == nil {
-		f.changed[metaField].present = append(f.changed[metaField].present, removePosting(row))
+		f.changesByField[metaField].present = append(f.changesByField[metaField].present, removePosting(row))
 	} else if after, f.err = decodeRecord(updated); f.err != nil {
 		return
 	}
-	f.recordBoosts(removePosting(row), &before)
-	f.recordBoosts(addPosting(row), &after)
+	f.addBoostChanges(removePosting(row), &before)
+	f.addBoostChanges(addPosting(row), &after)
 	f.diffFields(row, &before, &after, off+uint32(len(updated)-len(after.fields)))
 }
 
 // addBoostChanges notes that a row gains or loses the boosts in r. Most rows have none.
-func (f *flushState) recordBoosts(change postingChange, r *record) {
+func (f *flushState) addBoostChanges(change postingChange, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
 		var data fieldData
 		if data, rest, f.err = cutField(rest); data.boost != 0 {
 			boosted = true
-			f.changed[data.field].boosted = append(f.changed[data.field].boosted, change)
+			f.changesByField[data.field].boosted = append(f.changesByField[data.field].boosted, change)
 		}
 	}
 	if boosted {
-		f.changed[metaField].boosted = append(f.changed[metaField].boosted, change)
+		f.changesByField[metaField].boosted = append(f.changesByField[metaField].boosted, change)
 	}
 }
 
@@ -189,7 +189,7 @@ func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off ui
 
 // addTerms notes that a row gains the terms of data, which are in the arena at off.
 func (f *flushState) addTerms(row uint32, data *fieldData, off uint32) {
-	f.recordTerms(addPosting(row), data, off)
+	f.addTermChanges(addPosting(row), data, off)
 }
 
 // removeTerms notes that a row loses the terms of data. The terms point into a page, so removeTerms
@@ -204,13 +204,13 @@ func (f *flushState) removeTerms(row uint32, data *fieldData) {
 		return
 	}
 	f.w.arena = append(f.w.arena, data.terms...)
-	f.recordTerms(removePosting(row), data, uint32(off))
+	f.addTermChanges(removePosting(row), data, uint32(off))
 }
 
 // addTermChanges notes the given change, which adds or removes a row, for each term of data and for
 // the field's meta terms. off is the offset of the terms in the arena.
-func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint32) {
-	changed := &f.changed[data.field]
+func (f *flushState) addTermChanges(change postingChange, data *fieldData, off uint32) {
+	changed := &f.changesByField[data.field]
 	count := 0
 	for rest := data.terms; len(rest) > 0; count++ {
 		term, after, err := cutTerm(rest)
@@ -238,7 +238,7 @@ func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint
 		changed.multiValued = append(changed.multiValued, change)
 	}
 	if count > 0 && f.w.byNumber[data.field].isFullText() {
-		changed.recordLength(change, count)
+		changed.addLengthChange(change, count)
 	}
 }
 

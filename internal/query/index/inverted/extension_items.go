@@ -42,7 +42,7 @@ func (r *Reader) appendDocumentRows(dst []uint32, id []byte) ([]uint32, error) {
 // rowsOfMultiRowDocuments returns the rows whose documents may have other rows. In an index of
 // extension items these are all rows, because the index does not record which documents have
 // several items.
-func (s *searcher) multiRowDocuments() (rowSet, error) {
+func (s *searcher) rowsOfMultiRowDocuments() (rowSet, error) {
 	extensions, err := s.hasExtensionItems()
 	switch {
 	case err != nil:

@@ -77,7 +77,7 @@ func (f *Field) prepare() error {
 // except that a string for a full-text field is taken as a single word.
 func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 	if f.isFullText() && v.Kind() == jsondoc.String {
-		return appendPlainTerm(dst, v.Bytes(nil), f.exact)
+		return appendStringTerm(dst, v.Bytes(nil), f.exact)
 	}
 	return appendTerm(dst, v, f.exact)
 }

@@ -30,12 +30,12 @@ type flushState struct {
 	freeUsed   int
 	nextRow    uint32 // the lowest row number that was never used
 	// posting changes, indexed by field number
-	changed []fieldChanges
+	changesByField []fieldChanges
 
 	scratch, value, key []byte
 	// netPostings and netCounts are the results of computeNetChanges for one term.
-	changes        []postingChange
-	counts         []countEntry
+	netPostings    []postingChange
+	netCounts      []countEntry
 	groupedChanges []postingChange // the changes to all terms of one field, grouped by term
 	sortedTerms    []uint32        // dictionary numbers, in term order
 }

@@ -16,18 +16,18 @@ func (f *flushState) writeTerms() {
 		{markMultiValued, func(c *fieldChanges) []postingChange { return c.multiValued }},
 		{markBoosted, func(c *fieldChanges) []postingChange { return c.boosted }},
 	} {
-		for number := range f.changed {
-			if changes := mark.changes(&f.changed[number]); len(changes) > 0 {
+		for number := range f.changesByField {
+			if changes := mark.changes(&f.changesByField[number]); len(changes) > 0 {
 				slices.Sort(changes)
 				f.writeBlocks(fieldKey(metaField, metaTerm(mark.mark, uint16(number))), changes)
 			}
 		}
 	}
-	for number := range f.changed {
-		f.writeLengths(uint16(number), &f.changed[number])
+	for number := range f.changesByField {
+		f.writeLengths(uint16(number), &f.changesByField[number])
 	}
-	for number := range f.changed {
-		if c := &f.changed[number]; len(c.termChanges) > 0 {
+	for number := range f.changesByField {
+		if c := &f.changesByField[number]; len(c.termChanges) > 0 {
 			f.writeFieldPostings(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
 		}
 	}
@@ -59,9 +59,9 @@ func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCoun
 		slices.Sort(changes)
 		f.computeNetChanges(changes)
 		prefix = append(prefix[:fieldBytes], f.w.at(term.term)...)
-		f.writeBlocks(prefix, f.changes)
+		f.writeBlocks(prefix, f.netPostings)
 		if withCounts {
-			f.writeCounts(prefix, f.counts)
+			f.writeCounts(prefix, f.netCounts)
 		}
 		if f.err != nil {
 			return
@@ -76,7 +76,7 @@ func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCoun
 // It sets f.netPostings to the postings to add or remove, and f.netCounts to the frequencies that
 // change and are or were greater than one.
 func (f *flushState) computeNetChanges(changes []postingChange) {
-	f.changes, f.counts = f.changes[:0], f.counts[:0]
+	f.netPostings, f.netCounts = f.netPostings[:0], f.netCounts[:0]
 	for i := 0; i < len(changes); {
 		row, oldCount, newCount := changes[i].row(), 0, 0
 		for ; i < len(changes) && changes[i].row() == row; i++ {
@@ -88,12 +88,12 @@ func (f *flushState) computeNetChanges(changes []postingChange) {
 		}
 		switch {
 		case oldCount == 0:
-			f.changes = append(f.changes, addPosting(row))
+			f.netPostings = append(f.netPostings, addPosting(row))
 		case newCount == 0:
-			f.changes = append(f.changes, removePosting(row))
+			f.netPostings = append(f.netPostings, removePosting(row))
 		}
 		if oldCount != newCount && (oldCount > 1 || newCount > 1) {
-			f.counts = append(f.counts, countEntry{row, storedFrequency(newCount)})
+			f.netCounts = append(f.netCounts, countEntry{row, storedFrequency(newCount)})
 		}
 	}
 }

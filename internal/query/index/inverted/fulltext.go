@@ -48,12 +48,12 @@ func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
 		err := wildcardPattern(f, w).collect(s, builder)
 		return builder.build(), err
 	case len(w.Terms) == 1:
-		err := s.collectTerm(builder, f.number, appendPlainTerm(nil, term, true))
+		err := s.collectTerm(builder, f.number, appendStringTerm(nil, term, true))
 		return builder.build(), err
 	}
 	terms := make([][]byte, len(w.Terms))
 	for i, t := range w.Terms {
-		terms[i] = appendPlainTerm(nil, t.Text, true)
+		terms[i] = appendStringTerm(nil, t.Text, true)
 	}
 	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return hasPhrase(positions, w.Terms) })
 }
@@ -160,7 +160,7 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 			return rowSet{}, &QueryError{Field: f.Name, Reason: "nearness is told of whole words: leave out the *"}
 		}
 		for _, t := range word.Terms {
-			term := appendPlainTerm(nil, t.Text, true)
+			term := appendStringTerm(nil, t.Text, true)
 			if !slices.ContainsFunc(terms, func(t []byte) bool { return bytes.Equal(t, term) }) {
 				terms = append(terms, term)
 			}

@@ -6,7 +6,7 @@ func (s *searcher) intersect(operands []Query) (rows rowSet, err error) {
 	if len(operands) == 0 {
 		return s.evalQuery(All{})
 	}
-	multiRow, err := s.multiRowDocuments()
+	multiRow, err := s.rowsOfMultiRowDocuments()
 	if err != nil {
 		return rowSet{}, err
 	}

@@ -77,7 +77,7 @@ func (p *pattern) matches(term []byte) bool {
 func (p *pattern) collect(s *searcher, builder *rowSetBuilder) error {
 	from, to := fieldKey(p.field.number, []byte{markText}), fieldKey(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {
-		prefixTerm := appendPlainTerm(nil, p.prefix, true)
+		prefixTerm := appendStringTerm(nil, p.prefix, true)
 		from = fieldKey(p.field.number, prefixTerm[:min(len(prefixTerm)-2, termBytesMax)])
 		to = prefixEnd(from)
 	}

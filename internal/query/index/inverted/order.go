@@ -14,11 +14,11 @@ import (
 )
 
 // ordering is a list of Orders, prepared for one search.
-type ordering []orderKey
+type ordering []preparedOrder
 
 // preparedOrder is one Order with what a search needs to apply it. Its method appendKey computes
 // the sort key of a row.
-type orderKey struct {
+type preparedOrder struct {
 	Order
 	field  *Field     // nil if no row has the field
 	scores *scorer    // for ByScore
@@ -26,16 +26,16 @@ type orderKey struct {
 }
 
 func (s *searcher) newOrdering(orders []Order) (ordering, error) {
-	keys := make(ordering, len(orders))
+	prepared := make(ordering, len(orders))
 	for i, o := range orders {
-		keys[i].Order = o
+		prepared[i].Order = o
 		switch o.By {
 		case ByText, ByLong, ByDouble, ByAlphaNumeric, ByKey, ByValue:
 			f, err := s.field(o.Field)
 			if err != nil {
 				return nil, err
 			}
-			keys[i].field = f
+			prepared[i].field = f
 		case ByDistance:
 			f, err := s.field(o.Field)
 			if err != nil {
@@ -44,13 +44,13 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 			if f != nil && f.Options.Spatial == nil {
 				return nil, notSpatialError(f)
 			}
-			keys[i].field = f
+			prepared[i].field = f
 		case ByRandom, ByID, ByScore:
 		default:
 			return nil, &QueryError{Field: o.Field, Reason: "the index cannot order by that"}
 		}
 	}
-	return keys, nil
+	return prepared, nil
 }
 
 // sortRows yields rows in the order o, with ties in row order. It scans the terms of the first
@@ -107,7 +107,7 @@ func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error)
 }
 
 func (o ordering) needsRecord() bool {
-	return slices.ContainsFunc(o, func(o orderKey) bool { return o.field != nil || o.By == ByID })
+	return slices.ContainsFunc(o, func(o preparedOrder) bool { return o.field != nil || o.By == ByID })
 }
 
 // The first byte of a sort key on a field's value. Rows without a value sort first. The key of a
@@ -119,10 +119,10 @@ const (
 
 // appendKey appends the row's ascending sort key for this one Order. r is the row's record. If the
 // field has several values, the first one that has a key in this order is used.
-func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
+func (o *preparedOrder) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	switch {
 	case o.By == ByID:
-		return appendPlainTerm(dst, trimItemSuffix(r.id), true), nil
+		return appendStringTerm(dst, trimItemSuffix(r.id), true), nil
 	case o.By == ByScore:
 		score, err := o.scores.rowScore(row)
 		return appendScore(dst, score), err
@@ -151,7 +151,7 @@ func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) 
 }
 
 // hasValue reports whether a key from appendKey belongs to a row that has a value.
-func (o *orderKey) hasValue(key []byte) bool {
+func (o *preparedOrder) hasValue(key []byte) bool {
 	switch {
 	case o.By == ByDistance:
 		d, _, err := sortkey.DecodeFloat64(key)
@@ -170,7 +170,7 @@ func randomSortKey(seed string, row uint32) uint64 {
 }
 
 // appendTermKey appends the sort key for a term. ok is false if the term has none in this order.
-func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
+func (o *preparedOrder) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
 	if o.By == ByLong || o.By == ByDouble {
 		n, ok := termNumber(term)
 		if !ok {
@@ -200,7 +200,7 @@ func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error
 		dst, err = o.Key(dst, text)
 		return dst, true, err
 	}
-	return appendPlainTerm(dst, text, true), true, nil
+	return appendStringTerm(dst, text, true), true, nil
 }
 
 // appendAlphaNumeric appends a key for text in which runs of digits sort as integers. A run is

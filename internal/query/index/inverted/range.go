@@ -33,7 +33,7 @@ func (r *termRange) matches(term []byte) bool {
 	case term[0] == markNumber:
 		var buf [64]byte
 		text, _ := termText(buf[:0], term)
-		r.buf = appendPlainTerm(r.buf[:0], text, true)
+		r.buf = appendStringTerm(r.buf[:0], text, true)
 		return r.containsTerm(r.buf)
 	}
 	return term[0] == markText && r.containsTerm(term)
@@ -82,7 +82,7 @@ func (r *termRange) collect(s *searcher, builder *rowSetBuilder) error {
 		from, _ = termText(nil, r.low)
 	}
 	return s.collectNumbers(builder, r.field, from, func(text []byte) (matches, more bool) {
-		r.buf = appendPlainTerm(r.buf[:0], text, true)
+		r.buf = appendStringTerm(r.buf[:0], text, true)
 		return r.containsTerm(r.buf), !r.isAbove(r.buf)
 	})
 }

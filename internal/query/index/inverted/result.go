@@ -17,8 +17,8 @@ type Result struct {
 	matches      rowSet // the matching rows; not built yet while termKey is set, so read it through matchSet
 	termKey      []byte // on the fast path of searchSingleTerm, until matches is built: the term's key prefix
 	expectedHits int
-	scores       *scorer   // nil if all rows have the same score
-	distance     *orderKey // the first ByDistance order
+	scores       *scorer        // nil if all rows have the same score
+	distance     *preparedOrder // the first ByDistance order
 	sortedRows   iter.Seq2[uint32, error]
 	multiRow     rowSet // matching rows of documents with several rows; empty with KeepDuplicates
 	duplicates   int
@@ -46,7 +46,7 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 	if order, err = s.attachScorer(result, req.Query, rows, order); err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(order, func(o orderKey) bool { return o.By == ByDistance }); i >= 0 {
+	if i := slices.IndexFunc(order, func(o preparedOrder) bool { return o.By == ByDistance }); i >= 0 {
 		result.distance = &order[i]
 	}
 	if len(order) > 0 && order[0].field != nil {
@@ -58,7 +58,7 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 		result.sortedRows = s.sortRows(rows, order)
 	}
 	if !req.KeepDuplicates {
-		multiRow, err := s.multiRowDocuments()
+		multiRow, err := s.rowsOfMultiRowDocuments()
 		if err != nil {
 			return nil, err
 		}
@@ -70,7 +70,7 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 // attachScorer creates the scorer of r if scores differ between rows or are requested. It returns
 // the ordering to use, which is by score if o is empty and there are scores.
 func (s *searcher) attachScorer(r *Result, q Query, rows rowSet, o ordering) (ordering, error) {
-	needsScores := hasScores(q) || slices.ContainsFunc(o, func(o orderKey) bool { return o.By == ByScore })
+	needsScores := hasScores(q) || slices.ContainsFunc(o, func(o preparedOrder) bool { return o.By == ByScore })
 	if !needsScores && len(o) == 0 {
 		boosted, err := s.rowsWithMeta(markBoosted, metaField)
 		if err != nil {

@@ -358,7 +358,7 @@ func (s *searcher) loadNorms(f *Field) (*fieldNorms, error) {
 // have a frequency of 1.
 func (s *searcher) newFrequencyReader(f *Field, w *text.Word) *countReader {
 	if len(w.Terms) == 1 && !w.Prefix && !w.Suffix {
-		return s.newCountReader(f.number, appendPlainTerm(nil, w.Terms[0].Text, true))
+		return s.newCountReader(f.number, appendStringTerm(nil, w.Terms[0].Text, true))
 	}
 	return &countReader{}
 }

@@ -17,17 +17,17 @@ import (
 // terms cost as much as one record, so that equals about 4 × RowCount / matchCount records. Without
 // the scan, one record is read for each match. Up to rowsMin matches are always sorted without a
 // scan.
-func (s *searcher) prefersTermScan(count int) bool {
+func (s *searcher) prefersTermScan(matchCount int) bool {
 	const rowsMin = 256
 	if invariant.Enabled { // tests have few rows
-		return count > 4
+		return matchCount > 4
 	}
-	return count > rowsMin && count > 4*s.RowCount()/count
+	return matchCount > rowsMin && matchCount > 4*s.RowCount()/matchCount
 }
 
 // canScan reports whether sortByScan supports o as the first Order, which requires that the
 // document IDs or the terms of the field can be read in that order.
-func (o *orderKey) canScan() bool {
+func (o *preparedOrder) canScan() bool {
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
 }
 
@@ -228,7 +228,7 @@ func (o *orderedScan) scanTexts() error {
 	}
 	var key []byte
 	for !o.stopped && texts.next() {
-		key = appendPlainTerm(append(key[:0], keyPresent), texts.text, true)
+		key = appendStringTerm(append(key[:0], keyPresent), texts.text, true)
 		if err := o.emitGroup(key, texts.blocks); err != nil {
 			return err
 		}
@@ -243,7 +243,7 @@ func (o *orderedScan) scanStrings() error {
 	texts := &sortedRun{searcher: o.searcher, field: first.field, reverse: first.Descending, terms: o.iterateTerms(from, to, first.Descending)}
 	var key []byte
 	for !o.stopped && texts.next() {
-		key = appendPlainTerm(append(key[:0], keyPresent), texts.text, true)
+		key = appendStringTerm(append(key[:0], keyPresent), texts.text, true)
 		if err := o.emitGroup(key, texts.blocks); err != nil {
 			return err
 		}

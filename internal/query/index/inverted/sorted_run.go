@@ -115,7 +115,7 @@ func (s *searcher) sortedRuns(f *Field, minText []byte, reverse bool) ([]*sorted
 func (s *searcher) stringRun(f *Field, minText []byte, reverse bool) (*sortedRun, error) {
 	first := []byte{markText}
 	if len(minText) > 0 {
-		first = appendPlainTerm(nil, minText, true)
+		first = appendStringTerm(nil, minText, true)
 		first = first[:min(len(first), termBytesMax)]
 	}
 	r := &sortedRun{

@@ -177,7 +177,7 @@ func (f *Field) decodeShapes(r *record, limit int) (shapes []*geo.Shape, err err
 // distance returns the distance from the order's point to the center of the first shape in the
 // row's record, in the order's unit. If RoundTo is set, the distance is rounded down to a multiple
 // of it. The distance is infinite if the row has no shape.
-func (o *orderKey) distance(r *record) (float64, error) {
+func (o *preparedOrder) distance(r *record) (float64, error) {
 	if o.field == nil {
 		return math.Inf(1), nil
 	}

@@ -21,7 +21,7 @@ const (
 	NGram
 )
 
-// SuggestOptions configures Reader.Suggest.
+// FuzzyOptions configures Reader.Suggest.
 type FuzzyOptions struct {
 	Distance      StringDistance
 	SimilarityMin float64 // 1 accepts only the same word, and 0 accepts anything

@@ -26,25 +26,25 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 		return appendNumber(append(dst, markNumber), numberFromJSON(v))
 	case jsondoc.String:
 		var buf [64]byte
-		return appendTextTerm(dst, v.Bytes(buf[:0]), exact)
+		return appendDateOrStringTerm(dst, v.Bytes(buf[:0]), exact)
 	default: // booleans and objects are indexed as their JSON text
-		return appendPlainTerm(dst, v.Raw(), exact)
+		return appendStringTerm(dst, v.Raw(), exact)
 	}
 }
 
 // appendDateOrStringTerm appends the term of a string. A date is first converted to its canonical
 // form.
-func appendTextTerm(dst, text []byte, exact bool) []byte {
+func appendDateOrStringTerm(dst, text []byte, exact bool) []byte {
 	var buf [timestamp.TextBytes]byte
 	if canonical, ok := timestamp.AppendCanonical(buf[:0], text); ok {
 		text = canonical
 	}
-	return appendPlainTerm(dst, text, exact)
+	return appendStringTerm(dst, text, exact)
 }
 
 // appendStringTerm appends the term of a string without checking for a date. Unless exact is set,
 // the string is lowercased.
-func appendPlainTerm(dst, text []byte, exact bool) []byte {
+func appendStringTerm(dst, text []byte, exact bool) []byte {
 	dst = append(dst, markText)
 	start := len(dst)
 	if exact {

@@ -58,7 +58,7 @@ func (r *Reader) AnalyzeText(field, s string) ([]TermStats, error) {
 	}
 	freqs := map[string]int{}
 	for t := range f.analyzer.Terms([]byte(s)) {
-		freqs[string(appendPlainTerm(nil, t.Text, true))]++
+		freqs[string(appendStringTerm(nil, t.Text, true))]++
 	}
 	return r.termStats(f, freqs)
 }

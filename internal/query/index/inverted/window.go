@@ -84,9 +84,9 @@ func (w *windowedSet) seek(n uint32) {
 type countReader struct {
 	counts [windowRows]uint16 // valid for the requested rows; 0 if a row has no count
 
-	key    []byte // key of the last requested block; nil if no row has a count
-	window uint32 // the last requested window
-	rows   window // the requested rows in that window
+	key          []byte // key of the last requested block; nil if no row has a count
+	windowNumber uint32 // the last requested window
+	rows         window // the requested rows in that window
 	// loaded is set if the last load succeeded, so that the field counts is valid for windowNumber
 	// and rows.
 	loaded bool
@@ -100,11 +100,11 @@ func (s *searcher) newCountReader(field uint16, term []byte) *countReader {
 
 // load reads the counts of the given rows of a window. Ascending access is the cheapest.
 func (r *countReader) load(number uint32, rows *window) error {
-	if r.key == nil || r.loaded && r.window == number && r.rows == *rows {
+	if r.key == nil || r.loaded && r.windowNumber == number && r.rows == *rows {
 		return nil
 	}
 	stored, err := r.findBlock(number)
-	r.window, r.rows, r.loaded = number, *rows, err == nil
+	r.windowNumber, r.rows, r.loaded = number, *rows, err == nil
 	const searchCost = 8 // searching for one count costs as much as decoding this many
 	if countBits(rows[:])*searchCost < len(stored)/countBytes {
 		for offset := range rows.all() {
@@ -142,9 +142,9 @@ func lookupCount(stored []byte, offset uint32) uint16 {
 
 // findBlock returns the stored counts of a window. Windows are usually read in ascending order, so
 // findBlock first tries the cursor's current and next entry, and seeks only if that fails.
-func (r *countReader) findBlock(window uint32) ([]byte, error) {
-	c, forward := &r.cursor, r.loaded && r.window < window
-	r.key = appendBlockNumber(r.key[:len(r.key)-blockBytes], window|countsFlag)
+func (r *countReader) findBlock(windowNumber uint32) ([]byte, error) {
+	c, forward := &r.cursor, r.loaded && r.windowNumber < windowNumber
+	r.key = appendBlockNumber(r.key[:len(r.key)-blockBytes], windowNumber|countsFlag)
 	if forward && c.Valid() && bytes.Compare(c.Key(), r.key) < 0 {
 		forward = c.Next() && bytes.Compare(c.Key(), r.key) >= 0
 	}

@@ -15,7 +15,7 @@ func CanonicalDecimal(number []byte) string {
 
 // AddWithCanceledTerm returns a + b, computed as a + c + b - c, to show that subtracting c undoes
 // adding it.
-func AddWithRoundTrip(a, b, c []byte) string {
+func AddWithCanceledTerm(a, b, c []byte) string {
 	x := parseDecimal(c)
 	return string(parseDecimal(a).add(x).add(parseDecimal(b)).add(x.negate()).appendText(nil))
 }

@@ -59,7 +59,7 @@ func FuzzAmount(f *testing.F) {
 		if x, y := parseRat(a), parseRat(text); len(a) < 20 && want != 0 && x.Cmp(y) != 0 {
 			t.Fatalf("the canonical text of %s is %s, want exactly the same value", a, text)
 		}
-		if got, want := reduce.AddWithRoundTrip([]byte(a), []byte("0"), []byte(b)), text; got != want {
+		if got, want := reduce.AddWithCanceledTerm([]byte(a), []byte("0"), []byte(b)), text; got != want {
 			t.Fatalf("%s + %s - %s = %s, want the first operand", a, b, b, got)
 		}
 	})

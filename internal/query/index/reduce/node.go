@@ -174,8 +174,8 @@ func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8
 
 // loadNode returns the items of a node. Their data is in t.memory.
 func (t *treeAggregator) loadNode(level uint8, node uint64) ([]item, error) {
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	value, ok, err := t.groupsTree.Get(t.key)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	value, ok, err := t.groupsTree.Get(t.nodeKey)
 	if err != nil {
 		return nil, err
 	}
@@ -195,13 +195,13 @@ func (t *treeAggregator) writeNode(level uint8, node uint64, items []item) (item
 	if err != nil {
 		return item{}, err
 	}
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	t.value = appendItems(t.value[:0], level, items)
-	return item{number: items[0].number, node: node, data: result}, t.groupsTree.Put(t.key, t.value)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	t.encodedNode = appendItems(t.encodedNode[:0], level, items)
+	return item{number: items[0].number, node: node, data: result}, t.groupsTree.Put(t.nodeKey, t.encodedNode)
 }
 
 func (t *treeAggregator) deleteNode(node uint64) error {
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	_, err := t.groupsTree.Delete(t.key)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	_, err := t.groupsTree.Delete(t.nodeKey)
 	return err
 }

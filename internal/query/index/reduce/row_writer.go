@@ -95,9 +95,9 @@ func (w *RowWriter) combineRows(ctx context.Context, firstRow int) error {
 		}
 		combined := rows[0]
 		if n > 1 {
-			w.trees.values = w.trees.values[:0]
+			w.trees.reduceInput = w.trees.reduceInput[:0]
 			for _, r := range rows[:n] {
-				w.trees.values = append(w.trees.values, jsondoc.Doc(r.data).Root())
+				w.trees.reduceInput = append(w.trees.reduceInput, jsondoc.Doc(r.data).Root())
 			}
 			w.trees.memory.reset()
 			result, err := w.trees.reduce(ctx, &w.trees.memory)

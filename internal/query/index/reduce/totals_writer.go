@@ -19,10 +19,10 @@ type TotalsWriter struct {
 	segments    []pathSegment   // the path segments of all keys, parents first
 	boundValues []jsondoc.Value // the document, followed by the current value of each segment
 	// meta is the metadata of the document that is being put.
-	meta jsondoc.Value
-	keys []valueSource
-	sums []valueSource
-	key  []byte
+	meta       jsondoc.Value
+	keySources []valueSource
+	sumSources []valueSource
+	encodedKey []byte
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
@@ -53,10 +53,10 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 			name, source.path = jsondoc.CutPath(source.path)
 			source.valueIndex = w.addSegment(source.valueIndex, name)
 		}
-		w.keys = append(w.keys, source)
+		w.keySources = append(w.keySources, source)
 	}
 	for _, s := range def.Sums {
-		w.sums = append(w.sums, w.followKeySegments(w.pathRoot(s.Path)))
+		w.sumSources = append(w.sumSources, w.followKeySegments(w.pathRoot(s.Path)))
 	}
 	w.boundValues = make([]jsondoc.Value, len(w.segments)+1)
 	return w
@@ -161,20 +161,20 @@ func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
 	}
-	w.key = w.key[:0]
+	w.encodedKey = w.encodedKey[:0]
 	for i, k := range w.totals.def.Keys {
 		if k.Whole {
-			w.key = appendWholeArrayKey(w.key, w.boundValues[w.keys[i].valueIndex], w.keys[i].path)
+			w.encodedKey = appendWholeArrayKey(w.encodedKey, w.boundValues[w.keySources[i].valueIndex], w.keySources[i].path)
 		} else {
-			w.key = AppendKey(w.key, w.boundValues[w.keys[i].valueIndex])
+			w.encodedKey = AppendKey(w.encodedKey, w.boundValues[w.keySources[i].valueIndex])
 		}
 	}
-	data := appendUint(w.data.reserve(16*(len(w.sums)+1)), 1)
-	for _, s := range w.sums {
+	data := appendUint(w.data.reserve(16*(len(w.sumSources)+1)), 1)
+	for _, s := range w.sumSources {
 		data = appendEncodedDecimal(data, sumAtPath(w.boundValues[s.valueIndex], s.path))
 	}
 	w.batchBytes += len(data) + 32
-	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.key), data: w.data.commit(data)})
+	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.encodedKey), data: w.data.commit(data)})
 	return nil
 }
 
@@ -212,8 +212,8 @@ func (w *TotalsWriter) combineRows(firstRow int) {
 			continue
 		}
 		a, b := decoder{src: last.data}, decoder{src: r.data}
-		data := appendUint(w.data.reserve(16*(len(w.sums)+1)), a.uint()+b.uint())
-		for range w.sums {
+		data := appendUint(w.data.reserve(16*(len(w.sumSources)+1)), a.uint()+b.uint())
+		for range w.sumSources {
 			data = appendEncodedDecimal(data, a.decimal().add(b.decimal()))
 		}
 		last.data = w.data.commit(data)

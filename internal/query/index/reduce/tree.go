@@ -31,22 +31,22 @@ const (
 // one call of the function per level. All changes of a batch descend the tree together, and
 // propagation stops at a node whose result is unchanged.
 type treeAggregator struct {
-	function Function
-	changes  []rowChange
-	sorted   bool
-	parser   jsondoc.Parser
-	values   []jsondoc.Value
-	state    []byte
+	function    Function
+	changes     []rowChange
+	sorted      bool
+	parser      jsondoc.Parser
+	reduceInput []jsondoc.Value
+	state       []byte
 
 	// The following fields belong to the group that is being finished.
-	groupsTree *btree.Tree
-	counters   *idCounters
-	ctx        context.Context //nolint:containedctx // the struct lives for one call
-	groupID    GroupID
-	key        []byte
-	value      []byte
-	memory     arena // holds copies of items, because their pages may change
-	reduceErr  error // the first error of the function
+	groupsTree  *btree.Tree
+	counters    *idCounters
+	ctx         context.Context //nolint:containedctx // the struct lives for one call
+	groupID     GroupID
+	nodeKey     []byte
+	encodedNode []byte
+	memory      arena // holds copies of items, because their pages may change
+	reduceErr   error // the first error of the function
 }
 
 // rowChange replaces the row of one document in a group. group is an index in Writer.groups, and
@@ -60,7 +60,7 @@ type rowChange struct {
 func (*treeAggregator) needsOldData() bool { return false }
 
 func (t *treeAggregator) reset() {
-	t.changes, t.sorted, t.state, t.value = resetSlice(t.changes), false, resetSlice(t.state), resetSlice(t.value)
+	t.changes, t.sorted, t.state, t.encodedNode = resetSlice(t.changes), false, resetSlice(t.state), resetSlice(t.encodedNode)
 	t.groupsTree, t.counters, t.ctx, t.reduceErr = nil, nil, nil, nil
 	t.memory.reset()
 }
@@ -185,7 +185,7 @@ func mergeRows(rows []item, changes []rowChange) []item {
 // one of its children. If the only item is already a result, it is returned as is. The result is in
 // t.memory or aliases items.
 func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
-	t.values = t.values[:0]
+	t.reduceInput = t.reduceInput[:0]
 	for _, it := range items {
 		if len(it.data) == 0 {
 			return nil, nil
@@ -195,10 +195,10 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 			return value, nil
 		}
 		if !rows.hasMore() {
-			t.values = append(t.values, value.Root())
+			t.reduceInput = append(t.reduceInput, value.Root())
 		}
 		for rows.hasMore() {
-			t.values = append(t.values, jsondoc.Doc(rows.bytes()).Root())
+			t.reduceInput = append(t.reduceInput, jsondoc.Doc(rows.bytes()).Root())
 		}
 	}
 	result, err := t.reduce(t.ctx, &t.memory)
@@ -214,8 +214,8 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 // reduce calls the function on t.reduceInput, and returns the result in memory that the given arena
 // owns.
 func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
-	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.values)
-	clear(t.values)
+	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.reduceInput)
+	clear(t.reduceInput)
 	switch {
 	case err != nil:
 		return nil, err

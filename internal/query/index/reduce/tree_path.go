@@ -187,9 +187,9 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 	if treePath.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
 		return treePath, err == nil, err
 	}
-	level, state := r.state[0], r.state[1:]
+	level, encodedItems := r.state[0], r.state[1:]
 	for {
-		items, err := decodeItems(level, state)
+		items, err := decodeItems(level, encodedItems)
 		if err != nil {
 			return treePath, false, err
 		}
@@ -206,7 +206,7 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 			node.Chosen++
 		}
 		treePath.Nodes = append(treePath.Nodes, node)
-		if state, err = in.loadNode(group, items[node.Chosen].node); err != nil {
+		if encodedItems, err = in.loadNode(group, items[node.Chosen].node); err != nil {
 			return treePath, false, err
 		}
 		level--
@@ -249,11 +249,11 @@ func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows in
 	if in.nodesRead++; in.nodesRead > countedNodesMax {
 		return 0, nil
 	}
-	state, err := in.loadNode(group, node)
+	encodedItems, err := in.loadNode(group, node)
 	if err != nil {
 		return 0, err
 	}
-	items, err := decodeItems(level, state)
+	items, err := decodeItems(level, encodedItems)
 	if err != nil || level == 0 {
 		return len(items), err
 	}

@@ -239,16 +239,16 @@ func (w *Writer) replaceDocument(d document) error {
 // diffRows merges the old and the new rows of a document, both ordered by group ID. For each group
 // in either list, it passes the old and the new contribution to the aggregator, even if they are
 // equal. It returns the document's new value for documentsTree.
-func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, error) {
-	value := appendUint(w.scratch.value[:0], document)
+func (w *Writer) diffRows(documentNumber uint64, old *decoder, rows []row) ([]byte, error) {
+	value := appendUint(w.scratch.value[:0], documentNumber)
 	keepData := w.aggregator.needsOldData()
 	for _, r := range rows {
 		groupID := w.groups.entries[r.group].id
-		oldData, err := w.removeOldRows(document, old, groupID)
+		oldData, err := w.removeOldRows(documentNumber, old, groupID)
 		if err != nil {
 			return nil, err
 		}
-		if err := w.aggregator.replace(r.group, document, oldData, r.data); err != nil {
+		if err := w.aggregator.replace(r.group, documentNumber, oldData, r.data); err != nil {
 			return nil, err
 		}
 		value = appendUint(value, uint64(groupID))
@@ -259,7 +259,7 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 		}
 	}
 	w.scratch.value = value
-	_, err := w.removeOldRows(document, old, 0)
+	_, err := w.removeOldRows(documentNumber, old, 0)
 	return value, err
 }
 
@@ -267,7 +267,7 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 // and including the group stopAt. It removes the document's rows from the groups with lower IDs,
 // and returns the old contribution to the group stopAt, or nil if there was none. If stopAt is 0,
 // it removes all remaining rows.
-func (w *Writer) removeOldRows(document uint64, old *decoder, stopAt GroupID) ([]byte, error) {
+func (w *Writer) removeOldRows(documentNumber uint64, old *decoder, stopAt GroupID) ([]byte, error) {
 	for old.hasMore() {
 		rest := old.src
 		groupID, data := GroupID(old.uint()), old.bytes()
@@ -280,7 +280,7 @@ func (w *Writer) removeOldRows(document uint64, old *decoder, stopAt GroupID) ([
 			old.src = rest
 			return nil, nil
 		}
-		if err := w.aggregator.replace(w.groups.indexByID(groupID), document, data, nil); err != nil {
+		if err := w.aggregator.replace(w.groups.indexByID(groupID), documentNumber, data, nil); err != nil {
 			return nil, err
 		}
 	}

@@ -232,7 +232,7 @@ func (h *handler) bootstrapCluster(r *web.Request) error {
 }
 
 // awaitRaftIndex responds once this node has applied the Raft log up to the given index.
-func (h *handler) awaitIndex(r *web.Request) error {
+func (h *handler) awaitRaftIndex(r *web.Request) error {
 	index, err := r.Int64Param("index")
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func (h *handler) awaitIndex(r *web.Request) error {
 	if index <= 0 {
 		return &web.InvalidError{What: "parameter index", Value: r.Params.Get("index"), Want: "a RaftCommandIndex that a node has answered"}
 	}
-	if err := h.env.WaitIndex(r, uint64(index)); err != nil {
+	if err := h.env.WaitRaftIndex(r, uint64(index)); err != nil {
 		return err
 	}
 	r.NoContent()

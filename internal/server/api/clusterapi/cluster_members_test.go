@@ -17,7 +17,7 @@ import (
 
 // startNetworkedNode starts a node that can connect to other nodes. Each node needs a different
 // seed.
-func startMember(t *testing.T, seed uint64) *apitest.Node {
+func startNetworkedNode(t *testing.T, seed uint64) *apitest.Node {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {
@@ -70,7 +70,7 @@ func waitForState(n *apitest.Node, description string, done func(*state.State) b
 // (changevector.ForeignTag), and its URL cannot be changed to the URL of node a.
 func TestCluster_NodeLifeCycle(t *testing.T) {
 	t.Parallel()
-	a, b := startMember(t, 1), startMember(t, 2)
+	a, b := startNetworkedNode(t, 1), startNetworkedNode(t, 2)
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 	waitForState(b, "b has no databases", func(s *state.State) bool { return s.DatabaseCount() == 0 })
 	hasRole := func(want state.Role) func(*state.State) bool {

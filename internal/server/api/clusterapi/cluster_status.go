@@ -116,8 +116,8 @@ func (h *handler) getClusterStatus(r *web.Request) error {
 			},
 		}
 		node.Unreached = append([]string{}, n.Record.Unreached...)
-		member, _ := overview.State.Node(n.Tag)
-		node.AwaySince, node.Draining = web.NilIfZero(member.AwaySince), member.Draining
+		nodeState, _ := overview.State.Node(n.Tag)
+		node.AwaySince, node.Draining = web.NilIfZero(nodeState.AwaySince), nodeState.Draining
 		if n.Tag == overview.Leader {
 			node.Role = "Leader"
 		}

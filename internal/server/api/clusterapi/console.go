@@ -77,14 +77,14 @@ func (h *handler) postConsole(r *web.Request) error {
 	}
 	calls := make([]call, len(statements))
 	for i, s := range statements {
-		index, args := matchStatement(s.tokens)
-		if index < 0 {
+		matched, args := matchStatement(s.tokens)
+		if matched < 0 {
 			return &web.UnsupportedError{
 				What: "the statement " + web.Truncate(s.text),
 				Hint: "the console runs no code; it knows what test drivers send to form a cluster",
 			}
 		}
-		calls[i] = call{&consoleStatements[index], args}
+		calls[i] = call{&consoleStatements[matched], args}
 	}
 	result := "null"
 	for _, c := range calls {
@@ -134,11 +134,11 @@ func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
 
 // consoleAwaitIndex waits until the node has applied the Raft log up to the index in args[0].
 func (h *handler) consoleAwaitIndex(r *web.Request, args []string) error {
-	index, err := strconv.ParseUint(args[0], 10, 64)
+	raftIndex, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {
 		return &web.InvalidError{What: "the argument of WaitForIndexNotification", Value: args[0], Want: "a RaftCommandIndex"}
 	}
-	return h.server.AwaitIndex(r.HTTP.Context(), index)
+	return h.server.AwaitIndex(r.HTTP.Context(), raftIndex)
 }
 
 func (h *handler) consoleStepDown(r *web.Request, _ []string) error {

@@ -29,8 +29,8 @@ func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 		.Wait() ;; server.ServerStore.ValidateFixedPort=false`, nil)
 	wantResult(`server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();`, nil)
 	wantResult(`return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, true)
-	index := n.Want(http.StatusOK, "GET", "/cluster/topology", "").Get(t, "Etag")
-	wantResult(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, index), nil)
+	raftIndex := n.Want(http.StatusOK, "GET", "/cluster/topology", "").Get(t, "Etag")
+	wantResult(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, raftIndex), nil)
 }
 
 // A script with one unsupported statement has no effect at all. To show that, several scripts begin

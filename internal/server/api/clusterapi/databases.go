@@ -299,13 +299,13 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	index := int64(-1) // stays -1 if lock modes prevented every deletion
+	raftIndex := int64(-1) // stays -1 if lock modes prevented every deletion
 	for _, o := range result.Outcomes {
 		if o.Done {
-			index = int64(result.Index)
+			raftIndex = int64(result.Index)
 		}
 	}
-	r.IntField(`{"RaftCommandIndex":`, index)
+	r.IntField(`{"RaftCommandIndex":`, raftIndex)
 	r.Str(`,"PendingDeletes":[`)
 	for i, tag := range pending {
 		if i > 0 {

@@ -91,7 +91,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/rachis/waitfor", Permission: access.AnyUser,
-			Handler:   h.awaitIndex,
+			Handler:   h.awaitRaftIndex,
 			Summary:   "Answers when this node has applied the cluster's log up to an index.",
 			Query:     []openapi.Param{{"index", "int", "the RaftCommandIndex that a node has answered"}},
 			Responses: []string{"204"},

@@ -137,9 +137,9 @@ func replicaRole(d *state.Database, tag string) string {
 // if the leader has marked it as not responding (state.Node.AwaySince) and it has not reported
 // since.
 func replicaStatus(overview *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
-	member, _ := overview.State.Node(tag)
+	nodeState, _ := overview.State.Node(tag)
 	n, _ := overview.Node(tag)
-	if !n.Responsive || member.IsAway() && !n.LastReport.After(member.AwaySince) {
+	if !n.Responsive || nodeState.IsAway() && !n.LastReport.After(nodeState.AwaySince) {
 		return state.StatusNotResponding, ""
 	}
 	return observer.ReplicaStatus(d, tag, &n.Record)

@@ -91,8 +91,8 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 
 // transactionChangeVector returns the change vector of a write by the cluster-wide transaction at
 // the given Raft index.
-func (h *handler) transactionChangeVector(r *web.Request, index uint64) string {
-	return docstore.ClusterTxTag + ":" + strconv.FormatUint(index, 10) + "-" + render.ClusterTransactionID(h.env, r)
+func (h *handler) transactionChangeVector(r *web.Request, raftIndex uint64) string {
+	return docstore.ClusterTxTag + ":" + strconv.FormatUint(raftIndex, 10) + "-" + render.ClusterTransactionID(h.env, r)
 }
 
 func (b *clusterBatch) decode(body jsondoc.Value) error {
@@ -320,20 +320,20 @@ func ViewWithGuards(
 // orphanedGuard is the atomic guard of a document that does not exist.
 type orphanedGuard struct {
 	id           string // as spelled in the request
-	index        uint64
+	raftIndex    uint64
 	changeVector string
 }
 
 // findOrphaned returns the guards that still exist for the IDs whose documents were not found.
 // loaded has one entry for each element of ids. The session needs these guards to create the
 // documents again. g may be nil.
-func (g *LoadGuards) findOrphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
+func (g *LoadGuards) findOrphaned(loaded []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil
 	}
 	for i, id := range ids {
-		if index, vector, ok := g.ForMissingDocument(id); ok && !found[i].Found {
-			guards = append(guards, orphanedGuard{id: id, index: index, changeVector: vector})
+		if index, vector, ok := g.ForMissingDocument(id); ok && !loaded[i].Found {
+			guards = append(guards, orphanedGuard{id: id, raftIndex: index, changeVector: vector})
 		}
 	}
 	return guards
@@ -350,7 +350,7 @@ func writeGuardIncludes(r *web.Response, guards []orphanedGuard) {
 		r.Quote(values.GuardPrefix + g.id)
 		r.Str(`:{"Key":`)
 		r.Quote(values.GuardPrefix + g.id)
-		r.IntField(`,"Index":`, int64(g.index))
+		r.IntField(`,"Index":`, int64(g.raftIndex))
 		r.Str(`,"ChangeVector":`)
 		r.Quote(g.changeVector)
 		r.Str(`,"Value":{"Object":null}}`)

@@ -186,10 +186,10 @@ func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 //
 // A missing key is written with the index -1, so that clients need not request it again. Atomic
 // guards are omitted, because clients treat a guard among the included values as an error.
-func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, objectEmpty bool) error {
+func (h *handler) writeExchangeIncludes(r *web.Request, loaded []render.LoadedDocument, paths []string, objectEmpty bool) error {
 	clusterTxID, seen := render.ClusterTransactionID(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
-		for key := range stringsAtPaths(found, paths) {
+		for key := range stringsAtPaths(loaded, paths) {
 			folded := strings.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {
 				continue
@@ -215,15 +215,15 @@ func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDoc
 }
 
 // stringsAtPaths yields the strings at paths in the loaded documents.
-func stringsAtPaths(found []render.LoadedDocument, paths []string) iter.Seq[string] {
+func stringsAtPaths(loaded []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for i := range found {
-			if !found[i].Found {
+		for i := range loaded {
+			if !loaded[i].Found {
 				continue
 			}
 			for _, path := range paths {
 				more := true
-				found[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
+				loaded[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
 					more = v.Kind() != jsondoc.String || yield(v.Str())
 					return more
 				})

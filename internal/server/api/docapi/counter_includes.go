@@ -20,7 +20,7 @@ const allCounters = "@all_counters"
 //
 // The object is built before the response, because the response's ETag must cover it: a document's
 // change vector does not change with the values of its counters.
-func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDocument, names []string) ([]byte, error) {
+func includeCounters(tx storage.Tx, store *bundle.Store, loaded []render.LoadedDocument, names []string) ([]byte, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -30,9 +30,9 @@ func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDo
 	var text web.Response
 	text.Str(`{`)
 	seen := map[string]bool{}
-	for i := range found {
-		id := found[i].Doc.ID
-		if !found[i].Found || seen[id] {
+	for i := range loaded {
+		id := loaded[i].Doc.ID
+		if !loaded[i].Found || seen[id] {
 			continue
 		}
 		if len(seen) > 0 {

@@ -18,13 +18,13 @@ func (h *handler) getCounters(r *web.Request) error {
 	if id == "" {
 		return &web.InvalidError{What: "parameter docId", Want: "the document ID"}
 	}
-	full, err := r.BoolParam("full")
+	perReplica, err := r.BoolParam("full")
 	if err != nil {
 		return err
 	}
 	names := r.Params.All("counter")
 	return r.View(func(tx *storage.ReadTx) error {
-		list := counterList{Response: r.Response, perReplica: full}
+		list := counterList{Response: r.Response, perReplica: perReplica}
 		r.Str(`{"Counters":[`)
 		err := list.appendStored(tx, r.DB.Store(), id, names)
 		r.Str(`]}`)
@@ -45,7 +45,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	full, err := web.BoolField(body, "ReplyWithAllNodesValues")
+	perReplica, err := web.BoolField(body, "ReplyWithAllNodesValues")
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (h *handler) postCounters(r *web.Request) error {
 		batch.Commands = append(batch.Commands, c)
 		hasWrites = hasWrites || modifiesCounters(c)
 	}
-	list := counterList{Response: r.Response, perReplica: full}
+	list := counterList{Response: r.Response, perReplica: perReplica}
 	if hasWrites {
 		if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
 			return err

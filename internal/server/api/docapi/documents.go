@@ -97,41 +97,41 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if len(ids) == 1 && len(includePaths)+len(exchangePaths)+len(seriesIncludes)+len(counterNames) == 0 && guards == nil && !wantsRevisions(r.Params) {
 			return loadOne(r, tx, store, ids[0], metadataOnly)
 		}
-		found := make([]render.LoadedDocument, len(ids))
+		loaded := make([]render.LoadedDocument, len(ids))
 		for i, id := range ids {
-			if err := found[i].Load(tx, store, id); err != nil {
+			if err := loaded[i].Load(tx, store, id); err != nil {
 				return err
 			}
-			if guards != nil && found[i].Found {
-				found[i].Doc.ChangeVector = guards.Vector(id, found[i].Doc.ChangeVector)
+			if guards != nil && loaded[i].Found {
+				loaded[i].Doc.ChangeVector = guards.Vector(id, loaded[i].Doc.ChangeVector)
 			}
 		}
-		related, err := resolveIncludes(tx, store, found, includePaths)
+		related, err := resolveIncludes(tx, store, loaded, includePaths)
 		if err != nil {
 			return err
 		}
-		revisions, err := includeRevisions(tx, store, found, r.Params)
+		revisions, err := includeRevisions(tx, store, loaded, r.Params)
 		if err != nil {
 			return err
 		}
-		counterIncludes, err := includeCounters(tx, r.DB.Store(), found, counterNames)
+		counterIncludes, err := includeCounters(tx, r.DB.Store(), loaded, counterNames)
 		if err != nil {
 			return err
 		}
 		if len(exchangePaths)+len(seriesIncludes) == 0 && guards == nil &&
-			r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
+			r.NotModified(combinedEtag(loaded, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
-		orphanedGuards := guards.findOrphaned(found, ids)
-		if len(ids) == 1 && !found[0].Found && len(orphanedGuards) == 0 {
+		orphanedGuards := guards.findOrphaned(loaded, ids)
+		if len(ids) == 1 && !loaded[0].Found && len(orphanedGuards) == 0 {
 			r.Status, r.ETag = http.StatusNotFound, ""
 		}
 		r.Str(`{"Results":[`)
-		for i := range found {
+		for i := range loaded {
 			if i > 0 {
 				r.Str(`,`)
 			}
-			if err := render.Document(r.Response, &found[i], metadataOnly); err != nil {
+			if err := render.Document(r.Response, &loaded[i], metadataOnly); err != nil {
 				return err
 			}
 		}
@@ -145,7 +145,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 			}
 		}
 		if len(seriesIncludes) > 0 {
-			if err := writeSeriesIncludes(r, tx, found, seriesIncludes); err != nil {
+			if err := writeSeriesIncludes(r, tx, loaded, seriesIncludes); err != nil {
 				return err
 			}
 		}
@@ -156,7 +156,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if len(exchangePaths)+len(orphanedGuards) > 0 {
 			r.Str(`,"CompareExchangeValueIncludes":{`)
 			writeGuardIncludes(r.Response, orphanedGuards)
-			if err := h.writeExchangeIncludes(r, found, exchangePaths, len(orphanedGuards) == 0); err != nil {
+			if err := h.writeExchangeIncludes(r, loaded, exchangePaths, len(orphanedGuards) == 0); err != nil {
 				return err
 			}
 			r.Str(`}`)

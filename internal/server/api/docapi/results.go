@@ -40,25 +40,25 @@ func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Do
 // document once, and omits documents that are already among the loaded ones. Values that are not
 // IDs, and IDs of missing documents, are skipped. A referenced document that is in conflict does
 // not fail the request: it is returned with Conflicted set and without a body.
-func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
+func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
-	seen := make(map[string]bool, len(found))
-	for i := range found {
-		if found[i].Found {
-			seen[strings.ToLower(found[i].Doc.ID)] = true
+	seen := make(map[string]bool, len(loaded))
+	for i := range loaded {
+		if loaded[i].Found {
+			seen[strings.ToLower(loaded[i].Doc.ID)] = true
 		}
 	}
 	var related []render.LoadedDocument
 	var loadErr error
-	for i := range found {
-		if !found[i].Found {
+	for i := range loaded {
+		if !loaded[i].Found {
 			continue
 		}
 		for _, path := range paths {
 			reference := docstore.ParseReference(path)
-			found[i].Doc.Data.Root().Walk(reference.Path, func(v jsondoc.Value) bool {
+			loaded[i].Doc.Data.Root().Walk(reference.Path, func(v jsondoc.Value) bool {
 				id := reference.ID(v)
 				key := strings.ToLower(id)
 				if id == "" || seen[key] {

@@ -16,7 +16,7 @@ func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("rev
 // way is returned once. The parameter "revisionsBefore" adds the revision of each loaded document
 // that was current at that date. Missing revisions are omitted.
 func includeRevisions(
-	tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, params web.Params,
+	tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, params web.Params,
 ) ([]render.IncludedRevision, error) {
 	if !wantsRevisions(params) {
 		return nil, nil
@@ -24,12 +24,12 @@ func includeRevisions(
 	var list []render.IncludedRevision
 	seen := map[string]bool{}
 	var loadErr error
-	for i := range found {
-		if !found[i].Found {
+	for i := range loaded {
+		if !loaded[i].Found {
 			continue
 		}
 		for _, path := range params.All("revisions") {
-			found[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
+			loaded[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
 				if v.Kind() != jsondoc.String || seen[v.Str()] {
 					return true
 				}
@@ -45,13 +45,13 @@ func includeRevisions(
 			}
 		}
 	}
-	dated, err := loadRevisionsAtDate(tx, store, found, params.Get("revisionsBefore"))
+	dated, err := loadRevisionsAtDate(tx, store, loaded, params.Get("revisionsBefore"))
 	return append(list, dated...), err
 }
 
 // loadRevisionsAtDate returns the revision of each loaded document that was current at date. It
 // returns nil if date is empty.
-func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
+func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
 	if date == "" {
 		return nil, nil
 	}
@@ -60,12 +60,12 @@ func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.Lo
 		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: date, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
 	var list []render.IncludedRevision
-	for i := range found {
-		if !found[i].Found {
+	for i := range loaded {
+		if !loaded[i].Found {
 			continue
 		}
 		revision := render.IncludedRevision{Before: date}
-		if revision.Revision.Doc, revision.Revision.Found, err = store.RevisionBefore(tx, found[i].Doc.ID, at); err != nil {
+		if revision.Revision.Doc, revision.Revision.Found, err = store.RevisionBefore(tx, loaded[i].Doc.ID, at); err != nil {
 			return nil, err
 		}
 		if revision.Revision.Found {
@@ -77,9 +77,9 @@ func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.Lo
 
 // revisionDocuments returns the included revisions as documents, for computing the ETag.
 func revisionDocuments(list []render.IncludedRevision) []render.LoadedDocument {
-	found := make([]render.LoadedDocument, len(list))
+	loaded := make([]render.LoadedDocument, len(list))
 	for i := range list {
-		found[i] = list[i].Revision
+		loaded[i] = list[i].Revision
 	}
-	return found
+	return loaded
 }

@@ -42,21 +42,21 @@ func (h *handler) getRevisions(r *web.Request) error {
 func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly bool) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		store := r.DB.Store()
-		found := make([]render.LoadedDocument, len(vectors))
+		loaded := make([]render.LoadedDocument, len(vectors))
 		anyFound := false
 		for i, v := range vectors {
 			var err error
-			if found[i].Doc, found[i].Found, err = store.RevisionAt(tx, v); err != nil {
+			if loaded[i].Doc, loaded[i].Found, err = store.RevisionAt(tx, v); err != nil {
 				return err
 			}
-			anyFound = anyFound || found[i].Found
+			anyFound = anyFound || loaded[i].Found
 		}
 		if len(vectors) == 1 && !anyFound {
 			r.Status = http.StatusNotFound
-		} else if r.NotModified(combinedEtag(found, nil)) {
+		} else if r.NotModified(combinedEtag(loaded, nil)) {
 			return nil
 		}
-		return writeRevisions(r, found, metadataOnly, -1)
+		return writeRevisions(r, loaded, metadataOnly, -1)
 	})
 }
 
@@ -71,14 +71,14 @@ func loadRevisionBefore(r *web.Request, id, before string, metadataOnly bool) er
 		if err != nil {
 			return err
 		}
-		found := []render.LoadedDocument{{Doc: doc, Found: ok}}
-		if r.NotModified(combinedEtag(found, nil)) {
+		loaded := []render.LoadedDocument{{Doc: doc, Found: ok}}
+		if r.NotModified(combinedEtag(loaded, nil)) {
 			return nil
 		}
 		if !ok {
-			found = nil
+			loaded = nil
 		}
-		return writeRevisions(r, found, metadataOnly, -1)
+		return writeRevisions(r, loaded, metadataOnly, -1)
 	})
 }
 
@@ -94,11 +94,11 @@ func listRevisions(r *web.Request, id string, metadataOnly bool) error {
 		if err != nil {
 			return err
 		}
-		found, err := collectDocuments(render.SkipTake(store.Revisions(tx, id), start, size))
+		loaded, err := collectDocuments(render.SkipTake(store.Revisions(tx, id), start, size))
 		if err != nil {
 			return err
 		}
-		return writeRevisions(r, found, metadataOnly, total)
+		return writeRevisions(r, loaded, metadataOnly, total)
 	})
 }
 
@@ -120,11 +120,11 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 		etag = math.MaxInt64
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		found, err := collectDocuments(render.SkipTake(r.DB.Store().DeletedDocuments(tx, etag), start, size))
-		if err != nil || r.NotModified(combinedEtag(found, nil)) {
+		loaded, err := collectDocuments(render.SkipTake(r.DB.Store().DeletedDocuments(tx, etag), start, size))
+		if err != nil || r.NotModified(combinedEtag(loaded, nil)) {
 			return err
 		}
-		return writeRevisions(r, found, false, -1)
+		return writeRevisions(r, loaded, false, -1)
 	})
 }
 
@@ -144,13 +144,13 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 
 // writeRevisions writes a response body that lists the loaded revisions, with null for a missing
 // one. TotalResults is omitted if total is negative.
-func writeRevisions(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
+func writeRevisions(r *web.Request, loaded []render.LoadedDocument, metadataOnly bool, total int64) error {
 	r.Str(`{"Results":[`)
-	for i := range found {
+	for i := range loaded {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		if err := render.Document(r.Response, &found[i], metadataOnly); err != nil {
+		if err := render.Document(r.Response, &loaded[i], metadataOnly); err != nil {
 			return err
 		}
 	}
@@ -165,14 +165,14 @@ func writeRevisions(r *web.Request, found []render.LoadedDocument, metadataOnly 
 // collectDocuments reads docs into a slice. The documents point into the snapshot, and are valid
 // until its transaction ends.
 func collectDocuments(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
-	var found []render.LoadedDocument
+	var loaded []render.LoadedDocument
 	for d, err := range docs {
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, render.LoadedDocument{Doc: d, Found: true})
+		loaded = append(loaded, render.LoadedDocument{Doc: d, Found: true})
 	}
-	return found, nil
+	return loaded, nil
 }
 
 // getRevisionsConfiguration returns the revisions configuration as it was stored.

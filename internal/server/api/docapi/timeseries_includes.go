@@ -86,24 +86,24 @@ func parseLastValue(rest web.Params, typeParam, valueParam string) (int, error) 
 
 // writeSeriesIncludes appends the included time series as an object that maps document IDs to
 // series names to ranges.
-func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, found []render.LoadedDocument, includes []seriesInclude) error {
+func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, loaded []render.LoadedDocument, includes []seriesInclude) error {
 	r.Str(`,"TimeSeriesIncludes":{`)
 	first := true
-	for i := range found {
-		if !found[i].Found {
+	for i := range loaded {
+		if !loaded[i].Found {
 			continue
 		}
 		if !first {
 			r.Str(`,`)
 		}
 		first = false
-		groups, err := resolveSeriesIncludes(r, tx, found[i].Doc.ID, includes)
+		groups, err := resolveSeriesIncludes(r, tx, loaded[i].Doc.ID, includes)
 		if err != nil {
 			return err
 		}
-		r.Quote(found[i].Doc.ID)
+		r.Quote(loaded[i].Doc.ID)
 		r.Str(`:`)
-		if err := writeSeriesGroups(r, tx, &seriesQuery{id: found[i].Doc.ID, remaining: math.MaxInt}, groups); err != nil {
+		if err := writeSeriesGroups(r, tx, &seriesQuery{id: loaded[i].Doc.ID, remaining: math.MaxInt}, groups); err != nil {
 			return err
 		}
 	}

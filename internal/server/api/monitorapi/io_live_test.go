@@ -164,7 +164,7 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 
 // TestLive_ReportsStalledDiskOperation checks that keep-alive messages list a disk operation that
 // never finishes, and so produces no event.
-func TestLive_ReportsStalledOperation(t *testing.T) {
+func TestLive_ReportsStalledDiskOperation(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	client := dialLive(n)

@@ -103,7 +103,7 @@ type databaseMetrics struct {
 type metricsCache struct {
 	mu           sync.Mutex // guards the fields below, and is held while a sample is taken
 	sampledAt    time.Time
-	text         []byte
+	encoded      []byte
 	seq          uint64 // number of samples taken
 	prevRequests requestTotals
 	prevCPU      monitor.CPUTimes
@@ -138,11 +138,11 @@ func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	now := time.Now()
-	if cache.text != nil && now.Sub(cache.sampledAt) < h.env.FeedTiming.BatchInterval {
-		return cache.text, cache.seq, nil
+	if cache.encoded != nil && now.Sub(cache.sampledAt) < h.env.FeedTiming.BatchInterval {
+		return cache.encoded, cache.seq, nil
 	}
 	since := cache.sampledAt
-	if cache.text == nil {
+	if cache.encoded == nil {
 		since = h.startedAt
 	}
 	metrics := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(since))}
@@ -156,12 +156,12 @@ func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 	if metrics.Databases, err = h.sampleDatabases(databases); err != nil {
 		return nil, 0, err
 	}
-	if cache.text, err = json.Marshal(metrics); err != nil {
+	if cache.encoded, err = json.Marshal(metrics); err != nil {
 		return nil, 0, err
 	}
 	cache.sampledAt = now
 	cache.seq++
-	return cache.text, cache.seq, nil
+	return cache.encoded, cache.seq, nil
 }
 
 func (c *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {

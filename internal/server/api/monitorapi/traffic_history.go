@@ -30,10 +30,10 @@ type requestSum struct {
 //
 // A requestHistory is not safe for concurrent use; Traffic.mu guards it.
 type requestHistory struct {
-	second       int64
-	current      []requestSum         // sums of the current second
-	indexByGroup map[requestGroup]int // index into current
-	past         *ringbuffer.Log[requestSum]
+	currentSecond int64
+	current       []requestSum         // sums of the current second
+	indexByGroup  map[requestGroup]int // index into current
+	past          *ringbuffer.Log[requestSum]
 }
 
 func newRequestHistory() requestHistory {
@@ -45,11 +45,11 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	// Start a new second if this request ended after the current one. A request from the previous
 	// second may have acquired the lock late; it is counted in the current second. A larger step
 	// backward means that the clock was set back, and also starts a new second.
-	if second := ended.Unix(); second > h.second || second < h.second-1 {
+	if second := ended.Unix(); second > h.currentSecond || second < h.currentSecond-1 {
 		for _, sum := range h.current {
 			h.past.Add(sum)
 		}
-		h.second, h.current = second, h.current[:0]
+		h.currentSecond, h.current = second, h.current[:0]
 		clear(h.indexByGroup)
 	}
 	group := requestGroup{route: r.Route, status: r.SentStatus()}
@@ -59,7 +59,7 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	i, ok := h.indexByGroup[group]
 	if !ok {
 		i = len(h.current)
-		h.indexByGroup[group], h.current = i, append(h.current, requestSum{requestGroup: group, second: h.second})
+		h.indexByGroup[group], h.current = i, append(h.current, requestSum{requestGroup: group, second: h.currentSecond})
 	}
 	sum := &h.current[i]
 	sum.count++

@@ -38,9 +38,9 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	if err != nil {
 		return err
 	}
-	var databaseLevel map[string]bool
+	var definedByDatabase map[string]bool
 	if d, ok := h.server.Cluster().State().Database(r.DBName); ok {
-		databaseLevel = d.OwnCode(kind)
+		definedByDatabase = d.OwnCode(kind)
 	}
 	type code struct {
 		state.Code
@@ -48,7 +48,7 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	}
 	results := make([]code, len(list))
 	for i, c := range list {
-		results[i] = code{c, !databaseLevel[state.Key(c.Name)]}
+		results[i] = code{c, !definedByDatabase[state.Key(c.Name)]}
 	}
 	return r.JSON(map[state.CodeKind][]code{kind: results})
 }

@@ -72,7 +72,7 @@ func TestSorters_OrderResultsAndRejectInvalidCode(t *testing.T) {
 func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const class = `using Lucene.Net.Analysis;\npublic class Folded : Analyzer {\n  public override TokenStream TokenStream(string field, TextReader reader) {\n` +
+	const csharpAnalyzer = `using Lucene.Net.Analysis;\npublic class Folded : Analyzer {\n  public override TokenStream TokenStream(string field, TextReader reader) {\n` +
 		`    return new ASCIIFoldingFilter(new LowerCaseFilter(new WhitespaceTokenizer(reader)));\n  }\n}`
 	const indexBody = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
 	wantMatches := func(want float64, words string) {
@@ -83,7 +83,7 @@ func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 	apitest.PutUsers(n, "Zoë Ångström", "Zoe")
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", indexBody).WantError(t, "IndexCompilationException",
 		"Cannot find analyzer type 'Folded' for field: name")
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+csharpAnalyzer+`"}]}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", indexBody)
 	wantMatches(2, "ZOE")
 	wantMatches(1, "angst*")
@@ -104,7 +104,7 @@ func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 		t.Errorf("index errors = %s, want an error for the missing analyzer", indexErrors.Body)
 	}
 	// A server-wide analyzer with that name makes the index work again.
-	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
+	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+csharpAnalyzer+`"}]}`)
 	waitForReplacement(n)
 	wantMatches(2, "zoe")
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, "Folded", "Analyzers", 0, "Name")

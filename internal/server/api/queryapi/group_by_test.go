@@ -22,10 +22,10 @@ func TestQueries_GroupByCreatesMapReduceAutoIndexes(t *testing.T) {
 	} {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=orders/", i), `{`+text+`,"@metadata":{"@collection":"Orders"}}`)
 	}
-	wantResults := func(query, index string, rows ...string) {
+	wantResults := func(query, wantIndexName string, rows ...string) {
 		t.Helper()
 		resp := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`","WaitForNonStaleResults":true}`)
-		resp.WantField(t, index, "IndexName")
+		resp.WantField(t, wantIndexName, "IndexName")
 		resp.WantField(t, float64(len(rows)), "TotalResults")
 		const metadataSuffix = `,"@metadata":{"@projection":true,"@index-score":1}}`
 		want := `"Results":[`

@@ -34,7 +34,7 @@ func (h *handler) postIndexDryRun(r *web.Request) error {
 			return err
 		}
 		r.Str(`,"QueryResults":`)
-		if err := h.queryDryRun(r, dryRun, request.query); err != nil {
+		if err := h.writeDryRunQueryResult(r, dryRun, request.query); err != nil {
 			return err
 		}
 		r.Str(`}`)
@@ -65,13 +65,13 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 	if queryText, err := web.StringField(body, "Query"); queryText == "" || err != nil {
 		return request, err
 	}
-	rawQuery, err := readQuery(body)
+	queryRequest, err := readQuery(body)
 	if err != nil {
 		return request, err
 	}
-	if request.query, err = PlanQuery(h.env, r, rawQuery); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
+	if request.query, err = PlanQuery(h.env, r, queryRequest); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
 		err = &web.InvalidError{
-			What: "property Query", Value: rawQuery.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",
+			What: "property Query", Value: queryRequest.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",
 		}
 	}
 	return request, err
@@ -122,7 +122,7 @@ func writeRawArray(r *web.Response, texts [][]byte) {
 
 // writeDryRunQueryResult runs q, the query of a dryRunRequest, against the temporary index, and
 // appends its result.
-func (h *handler) queryDryRun(r *web.Request, dryRun *index.DryRun, q *executor.Query) error {
+func (h *handler) writeDryRunQueryResult(r *web.Request, dryRun *index.DryRun, q *executor.Query) error {
 	start := h.now()
 	q.Source.Index = executor.BorrowIndexSnapshot(dryRun.Snapshot)
 	return withQueryView(r, q, func(v executor.View) error {

@@ -49,11 +49,11 @@ type stepPerformance struct {
 
 // readIndexPerformance returns the statistics from an index's batch history whose sequence numbers
 // are greater than afterID, oldest first, and at most limit of them.
-func readIndexPerformance(idx index.Listed, after uint64, limit int) indexPerformance {
-	list, lost := idx.Batches(after, limit, nil)
+func readIndexPerformance(idx index.Listed, afterID uint64, limit int) indexPerformance {
+	list, lost := idx.Batches(afterID, limit, nil)
 	perf := indexPerformance{Name: idx.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
 	for i := range list {
-		perf.Performance = append(perf.Performance, newBatchPerformance(after+lost+uint64(i)+1, &list[i]))
+		perf.Performance = append(perf.Performance, newBatchPerformance(afterID+lost+uint64(i)+1, &list[i]))
 	}
 	return perf
 }

@@ -31,7 +31,7 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	}
 	if included.Series != nil {
 		r.Str(`,"TimeSeriesIncludes":`)
-		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushBuf); err != nil {
+		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushSliceIfFull); err != nil {
 			return err
 		}
 	}
@@ -54,7 +54,7 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 // requested.
 func writeCounterIncludes(r *web.Request, result *query.Result) (err error) {
 	r.Str(`,"CounterIncludes":`)
-	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushBuf); err != nil {
+	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushSliceIfFull); err != nil {
 		return err
 	}
 	r.Str(`,"IncludedCounterNames":`)

@@ -42,7 +42,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 	defer func() { t.Logf("%d queries on %d databases, %d power cuts", queries, databases, powerCuts) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		shop := createShop(t, n, fmt.Sprintf("shop%d", databases))
+		shop := createShopDatabase(t, n, fmt.Sprintf("shop%d", databases))
 		// In most runs, create an auto-index with all fields up front. Otherwise each query with a
 		// new field builds a wider auto-index, which is slow.
 		if rapid.IntRange(0, 4).Draw(t, "widen index per query") < 4 {
@@ -101,7 +101,7 @@ type shopDatabase struct {
 }
 
 // createShopDatabase creates an empty database on n, and returns it with an empty model.
-func createShop(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
+func createShopDatabase(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
 	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
 	s.mustRequest(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))

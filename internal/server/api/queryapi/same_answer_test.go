@@ -111,7 +111,7 @@ func (d *modelDatabase) mutateDocuments(t *rapid.T) {
 func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 	t.Helper()
 	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
-	ids, index := []string{}, ""
+	ids, indexOfPreviousPage := []string{}, ""
 	for start := 0; ; {
 		text, err := json.Marshal(map[string]any{
 			"Query": q.Text, "QueryParameters": json.RawMessage(q.Params.Text()), "Start": start, "PageSize": size, "WaitForNonStaleResults": true,
@@ -134,12 +134,12 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)
 		}
-		pageIndex := page.IndexName + " of " + page.IndexTimestamp
-		if pageIndex != index && start > 0 {
-			ids, start, index = ids[:0], 0, pageIndex
+		indexOfThisPage := page.IndexName + " of " + page.IndexTimestamp
+		if indexOfThisPage != indexOfPreviousPage && start > 0 {
+			ids, start, indexOfPreviousPage = ids[:0], 0, indexOfThisPage
 			continue
 		}
-		index = pageIndex
+		indexOfPreviousPage = indexOfThisPage
 		for _, r := range page.Results {
 			ids = append(ids, strings.ToLower(r.Metadata.ID))
 		}
@@ -161,10 +161,10 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 // unknown although a document has it. It also fails if the index covers the field "Gone": no
 // document ever has that field, and such fields must be left out of auto-indexes. It adds q to
 // d.hinted if a hint names anything other than "Gone".
-func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
+func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, indexName string) {
 	t.Helper()
-	if strings.Contains(index, "Gone") {
-		t.Fatalf("%s: served by index %s, which covers a field that no document has", q.Text, index)
+	if strings.Contains(indexName, "Gone") {
+		t.Fatalf("%s: served by index %s, which covers a field that no document has", q.Text, indexName)
 	}
 	for _, h := range hints {
 		for id, doc := range d.model {

@@ -18,15 +18,15 @@ const streamsPath = "/databases/db1/streams"
 // lineIDs returns the document IDs in a JSON Lines response. If wrapperProperty is empty, each line
 // is a document. Otherwise each line is an object that has the document in the property with that
 // name.
-func lineIDs(t *testing.T, resp apitest.Response, item string) (ids []string) {
+func lineIDs(t *testing.T, resp apitest.Response, wrapperProperty string) (ids []string) {
 	t.Helper()
 	for line := range strings.Lines(resp.Body) {
 		var doc map[string]any
 		if err := json.Unmarshal([]byte(line), &doc); err != nil {
 			t.Fatalf("line %q: %v", line, err)
 		}
-		if item != "" {
-			doc, _ = doc[item].(map[string]any)
+		if wrapperProperty != "" {
+			doc, _ = doc[wrapperProperty].(map[string]any)
 		}
 		if meta, ok := doc["@metadata"].(map[string]any); ok {
 			ids = append(ids, fmt.Sprint(meta["@id"]))

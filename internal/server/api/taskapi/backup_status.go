@@ -97,7 +97,7 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 	last := cmp.Or(s.Last, &schedule.Run{})
 	status := map[string]any{
 		"TaskId": t.ID, "BackupType": def.BackupType, "IsFull": last.Kind == schedule.Full,
-		"IsEncrypted": isEncrypted(d, def), "NodeTag": web.NilIfEmpty(last.Node),
+		"IsEncrypted": encryptsBackups(d, def), "NodeTag": web.NilIfEmpty(last.Node),
 		"DelayUntil": formatClientTime(s.DelayUntil), "OriginalBackupTime": formatClientTime(s.DelayedFrom),
 		"LastFullBackup": formatClientTime(s.LastFull()), "LastIncrementalBackup": formatClientTime(s.LastIncremental()),
 		"LastFullBackupInternal": formatClientTime(s.LastFull()), "LastIncrementalBackupInternal": formatClientTime(s.LastIncremental()),
@@ -151,7 +151,7 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 }
 
 // encryptsBackups reports whether task t encrypts its backups of database d.
-func isEncrypted(d *state.Database, t backupdef.Task) bool {
+func encryptsBackups(d *state.Database, t backupdef.Task) bool {
 	return t.EncryptionMode(d.Encrypted) != backupdef.NoEncryption
 }
 
@@ -172,7 +172,7 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 		},
 		"MentorNode": def.MentorNode, "PinToMentorNode": def.PinToMentorNode, "Error": nil,
 		"BackupType": def.BackupType, "BackupUploadMode": cmp.Or(def.BackupUploadMode, "Default"), "BackupDestinations": def.TargetKinds(),
-		"RetentionPolicy": def.RetentionPolicy, "IsEncrypted": isEncrypted(d, def),
+		"RetentionPolicy": def.RetentionPolicy, "IsEncrypted": encryptsBackups(d, def),
 		"LastFullBackup": formatClientTime(s.LastFull()), "LastIncrementalBackup": formatClientTime(s.LastIncremental()),
 		"LastExecutingNodeTag": web.NilIfEmpty(cmp.Or(s.Last, &schedule.Run{}).Node), "OnGoingBackup": nil, "NextBackup": nil,
 	}

@@ -175,7 +175,7 @@ func writeBackupStarted(r *web.Request, node string, id operation.ID) error {
 // new ID.
 func (h *handler) backUpOnce(r *web.Request) error {
 	text := r.Params.Get("operationId")
-	reserved, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
+	reservedOperationID, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
 	if err != nil {
 		return &web.InvalidError{What: "parameter operationId", Value: text, Want: "the number of an operation"}
 	}
@@ -183,7 +183,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChangeOptions(r).ByOperator, operation.ID(reserved))
+	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChangeOptions(r).ByOperator, operation.ID(reservedOperationID))
 	if err != nil {
 		return err
 	}

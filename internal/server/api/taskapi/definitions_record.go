@@ -66,7 +66,7 @@ func (d deployment) sorterKind() *deploy.Kind {
 // codeKind returns the deploy.Kind for the analyzers or for the sorters of the database. It covers
 // only the database's own, not the server-wide ones. check validates the code of one analyzer or
 // sorter.
-func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
+func (d deployment) codeKind(analyzersOrSorters state.CodeKind, check func(state.Code) error) *deploy.Kind {
 	parse := func(text []byte) (c state.Code, err error) {
 		if json.Unmarshal(text, &c) != nil || c.Code == "" {
 			err = &web.InvalidError{What: "property Code", Want: "a string"}
@@ -74,12 +74,12 @@ func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) 
 		return c, err
 	}
 	return &deploy.Kind{
-		Name: strings.TrimSuffix(string(kind), "s"), Folder: strings.ToLower(string(kind)),
+		Name: strings.TrimSuffix(string(analyzersOrSorters), "s"), Folder: strings.ToLower(string(analyzersOrSorters)),
 		List: func() (list []deploy.Stored, _ error) {
-			all, err := d.executor.Code(d.record.Name, kind)
-			databaseLevel := d.record.OwnCode(kind)
+			all, err := d.executor.Code(d.record.Name, analyzersOrSorters)
+			definedByDatabase := d.record.OwnCode(analyzersOrSorters)
 			for _, c := range all {
-				if databaseLevel[state.Key(c.Name)] {
+				if definedByDatabase[state.Key(c.Name)] {
 					list = append(list, deploy.Stored{Name: c.Name, Text: state.MustMarshal(c)})
 				}
 			}
@@ -94,7 +94,7 @@ func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) 
 		},
 		Prepare: func(*deploy.Change, []*deploy.Change) error { return nil },
 		Apply: func(c *deploy.Change) error {
-			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
+			cmd := state.PutCode{Name: d.record.Name, Kind: analyzersOrSorters, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
 				code, _ := parse(c.Text()) // Normalize has already parsed this text
 				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil

@@ -138,17 +138,17 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	for _, t := range backupStatus.Tasks {
 		tasks = append(tasks, h.backupAsOngoingTask(backupStatus.Record, t))
 	}
-	hubs := []json.RawMessage{}
+	replicationHubs := []json.RawMessage{}
 	for _, def := range backupStatus.Record.Ongoing {
 		if tasks = append(tasks, h.ongoingInfo(r, backupStatus.Record, def)); def.Kind == state.HubKind {
-			hubs = append(hubs, ongoing.TaskJSON(backupStatus.Record, def))
+			replicationHubs = append(replicationHubs, ongoing.TaskJSON(backupStatus.Record, def))
 		}
 	}
 	return r.JSON(struct {
 		OngoingTasks, OngoingTasksList []any // clients of different versions read one or the other
 		SubscriptionsCount             int
 		PullReplications               []json.RawMessage
-	}{tasks, tasks, len(subscriptions), hubs})
+	}{tasks, tasks, len(subscriptions), replicationHubs})
 }
 
 // subscriptionTasks returns the subscription that ref selects, or all subscriptions if ref is zero,
@@ -263,7 +263,7 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 
 // writeChangedTask writes the response to a change of a task: its ID, the Raft index of the change,
 // and the node that owns the task, if any.
-func (h *handler) writeChangedTask(r *web.Request, id, index uint64) error {
+func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64) error {
 	clusterState, owner := h.server.Cluster().State(), ""
 	if d, ok := clusterState.Database(r.DBName); ok {
 		if def, ok := d.SubscriptionByID(id); ok {
@@ -278,5 +278,5 @@ func (h *handler) writeChangedTask(r *web.Request, id, index uint64) error {
 		TaskID           uint64 `json:"TaskId"`
 		RaftCommandIndex uint64
 		ResponsibleNode  *string
-	}{id, index, web.NilIfEmpty(owner)})
+	}{id, raftIndex, web.NilIfEmpty(owner)})
 }

@@ -43,10 +43,10 @@ func TestRecordings_ReplayIntoAnotherDatabase(t *testing.T) {
 	}
 	_, _ = part.Write(file)
 	_ = w.Close()
-	for i, body := range []struct{ content, kind string }{{string(file), "application/octet-stream"}, {form.String(), w.FormDataContentType()}} {
+	for i, body := range []struct{ content, contentType string }{{string(file), "application/octet-stream"}, {form.String(), w.FormDataContentType()}} {
 		name := fmt.Sprint("other", i)
 		n.Want(http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
-		resp := n.Want(http.StatusOK, "POST", "/databases/"+name+"/transactions/replay?operationId=7", body.content, "Content-Type", body.kind)
+		resp := n.Want(http.StatusOK, "POST", "/databases/"+name+"/transactions/replay?operationId=7", body.content, "Content-Type", body.contentType)
 		resp.WantField(t, 2.0, "ExecutedCommands")
 		resp.WantField(t, 2.0, "Transactions")
 		resp.WantField(t, 1.0, "SkippedCommands")

@@ -22,7 +22,7 @@ func (h *handler) getReplication(r *web.Request) error {
 		r.Quote(link.Tag)
 		r.Str(`,"Connected":`)
 		r.Bool(link.Connected)
-		r.IntField(`,"ConfirmedEtag":`, link.Confirmed)
+		r.IntField(`,"ConfirmedEtag":`, link.Acknowledged)
 		r.IntField(`,"Pending":`, link.Behind.Items)
 		r.IntField(`,"PendingBytes":`, link.Behind.Bytes)
 		r.IntField(`,"LagInMs":`, link.Behind.Duration.Milliseconds())

@@ -80,9 +80,9 @@ func jsonProperty(text []byte, name string) json.RawMessage {
 // auditReplicationTarget adds the destination of the named connection string to the audit entry.
 // Replication uses connection strings of the type "Raven", which point to a database of another
 // cluster.
-func auditReplicationTarget(r *web.Request, clusterState *state.State, connectionString string) {
+func auditReplicationTarget(r *web.Request, clusterState *state.State, connectionStringName string) {
 	if d, ok := clusterState.Database(r.DBName); ok && r.Audit != nil {
-		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
+		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionStringName}); ok {
 			r.Audit.Target += " Target=" + strconv.Quote(web.Truncate(ongoing.RedactedConnection(d, stored).Location()))
 		}
 	}

@@ -70,7 +70,7 @@ func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pfxBase64, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
+	pfxBase64, certificateBase64 := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	var id any = 0
 	putAndWantPublicKey := func(properties string, want any) {
 		t.Helper()
@@ -85,9 +85,9 @@ func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 			t.Errorf("a response contains the key or its password: %s", responses)
 		}
 	}
-	putAndWantPublicKey(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, pfxBase64), public)
-	putAndWantPublicKey(``, public)
-	putAndWantPublicKey(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, public)
+	putAndWantPublicKey(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, pfxBase64), certificateBase64)
+	putAndWantPublicKey(``, certificateBase64)
+	putAndWantPublicKey(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, certificateBase64)
 	putAndWantPublicKey(`,"CertificateWithPrivateKey":null`, nil)
 }
 

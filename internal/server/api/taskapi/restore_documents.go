@@ -37,7 +37,7 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 // (the property Backup), and as it is now in the database into which it would be restored (the
 // property Current). destination is that database, or nil if the request names none. A document
 // that is in conflict is written as null, with the flag BackupInConflict or CurrentInConflict.
-func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current *database.DB, point backups.DocumentsPoint) error {
+func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, destination *database.DB, point backups.DocumentsPoint) error {
 	ids, total, err := previewIDs(req, backup)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current
 		for _, side := range []struct {
 			name string
 			db   *database.DB
-		}{{"Backup", backup}, {"Current", current}} {
+		}{{"Backup", backup}, {"Current", destination}} {
 			r.Str(`,"` + side.name + `":`)
 			if _, err := render.DocumentOrNull(r.Response, side.db, id, false); isConflict(err) {
 				r.Str(`null,"` + side.name + `InConflict":true`)

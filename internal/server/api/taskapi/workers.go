@@ -34,14 +34,14 @@ func (h *handler) nextBatch(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	previous := r.Params.Get("ack")
-	if previous == "" && len(failed) > 0 {
+	previousBatchID := r.Params.Get("ack")
+	if previousBatchID == "" && len(failed) > 0 {
 		return &web.InvalidError{What: "parameter ack", Want: "the ID of the batch whose documents have failed"}
 	}
 	options.CloseWhenNoDocsLeft = wait == 0
 	return h.withHubUntilShutdown(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
-		if previous != "" {
-			if err := hub.Ack(r.HTTP.Context(), name, previous, failed); err != nil {
+		if previousBatchID != "" {
+			if err := hub.Ack(r.HTTP.Context(), name, previousBatchID, failed); err != nil {
 				return err
 			}
 		}
@@ -77,7 +77,7 @@ func writePolledBatch(r *web.Response, batch *subscription.Batch) error {
 // ackBatch acknowledges a batch, and responds once the position is saved. A server shutdown waits
 // for it, as for any write.
 func (h *handler) ackBatch(r *web.Request) error {
-	batch, err := batchParam(r)
+	batchID, err := batchIDParam(r)
 	if err != nil {
 		return err
 	}
@@ -86,13 +86,15 @@ func (h *handler) ackBatch(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Ack(r.HTTP.Context(), name, batch, failed) })
+	return h.withHub(r, func(hub *subscription.Hub, name string) error {
+		return hub.Ack(r.HTTP.Context(), name, batchID, failed)
+	})
 }
 
 // extendBatch extends the visibility timeout of a batch: the time that the worker has to
 // acknowledge the batch before it is delivered again.
 func (h *handler) extendBatch(r *web.Request) error {
-	batch, err := batchParam(r)
+	batchID, err := batchIDParam(r)
 	if err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func (h *handler) extendBatch(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, extension) })
+	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batchID, extension) })
 }
 
 // withHub calls fn with the database's subscription.Hub, which serves the workers of all its
@@ -206,7 +208,7 @@ func subscriptionName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-func batchParam(r *web.Request) (string, error) {
+func batchIDParam(r *web.Request) (string, error) {
 	batch := r.Params.Get("batch")
 	if batch == "" {
 		return "", &web.InvalidError{What: "parameter batch", Want: "the ID of a batch, as its member Batch has it"}

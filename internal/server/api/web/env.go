@@ -82,7 +82,7 @@ func (env *Env) UnlockConfiguration() { <-env.configLock }
 
 // WaitRaftIndex waits until this node has applied the Raft log up to index, for at most
 // raftIndexWaitMax.
-func (env *Env) WaitIndex(r *Request, index uint64) error {
+func (env *Env) WaitRaftIndex(r *Request, index uint64) error {
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), raftIndexWaitMax)
 	defer cancel()
 	return env.Server.Cluster().WaitIndex(ctx, index)

@@ -51,11 +51,11 @@ func (e *UnsupportedError) Error() string {
 
 // bodyTooLarge returns the error for a request body of at least size bytes.
 func bodyTooLarge(size, limit int64) error {
-	var origin string
+	var limitNote string
 	if limit < BodyBytesMax {
-		origin = ", an eighth of the server's memory (Memory.LimitInMb)"
+		limitNote = ", an eighth of the server's memory (Memory.LimitInMb)"
 	}
-	return fault.Errorf(fault.TooLarge, "the request body has %d bytes or more, the limit is %d%s", size, limit, origin)
+	return fault.Errorf(fault.TooLarge, "the request body has %d bytes or more, the limit is %d%s", size, limit, limitNote)
 }
 
 // InvalidForm returns the error for a malformed multipart body.

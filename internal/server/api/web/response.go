@@ -253,7 +253,7 @@ func (r *Response) WriteHeader(length int) {
 
 // FlushSliceIfFull is like FlushIfFull, for code that appends to its own slice of Buf. It returns
 // the slice to continue with.
-func (r *Response) FlushBuf(body []byte) ([]byte, error) {
+func (r *Response) FlushSliceIfFull(body []byte) ([]byte, error) {
 	r.Buf = body
 	err := r.FlushIfFull()
 	return r.Buf, err

@@ -51,7 +51,7 @@ func (n *Node) AwaitVoters(count int) {
 				return false
 			}
 		}
-		return n.Server.Cluster().State().Voters() == count
+		return n.Server.Cluster().State().VoterCount() == count
 	})
 }
 

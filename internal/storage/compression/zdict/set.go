@@ -6,17 +6,17 @@ package zdict
 //
 // Once all calls to Add are done, Append is safe for concurrent use.
 type Set struct {
-	plain    *Decoder // for values without a dictionary
-	decoders map[uint32]*Decoder
+	noDictionary *Decoder // for values without a dictionary
+	decoders     map[uint32]*Decoder
 }
 
 // NewSet returns an empty set, which can only read values without a dictionary.
 func NewSet() (*Set, error) {
-	plain, err := NewDecoder(nil, DecoderOptions{})
+	noDictionary, err := NewDecoder(nil, DecoderOptions{})
 	if err != nil {
 		return nil, err
 	}
-	return &Set{plain: plain, decoders: map[uint32]*Decoder{}}, nil
+	return &Set{noDictionary: noDictionary, decoders: map[uint32]*Decoder{}}, nil
 }
 
 // Add adds dictionary d, unless the set already has its ID. It returns a *CorruptError if d is
@@ -41,7 +41,7 @@ func (s *Set) Append(dst, stored []byte) ([]byte, error) {
 		return dst, err
 	}
 	if h.Dictionary == 0 {
-		return s.plain.Append(dst, stored)
+		return s.noDictionary.Append(dst, stored)
 	}
 	dec := s.decoders[h.Dictionary]
 	if dec == nil {

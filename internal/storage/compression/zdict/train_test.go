@@ -22,14 +22,14 @@ func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 		}
 		return float64(raw) / float64(stored)
 	}
-	plainRatio := ratio(newEncoder(t, nil), compressiontest.NewOrders(9))
+	noDictionaryRatio := ratio(newEncoder(t, nil), compressiontest.NewOrders(9))
 	trainedRatio := ratio(newEncoder(t, &d), compressiontest.NewOrders(9))
 	drifted := compressiontest.NewOrders(9)
 	drifted.Era = 1
 	driftedRatio := ratio(newEncoder(t, &d), drifted)
-	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", plainRatio, trainedRatio, driftedRatio)
-	if trainedRatio < 2*plainRatio || trainedRatio < 4 {
-		t.Errorf("ratio %.2f with the dictionary, %.2f without, want at least 4 and twice as much", trainedRatio, plainRatio)
+	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", noDictionaryRatio, trainedRatio, driftedRatio)
+	if trainedRatio < 2*noDictionaryRatio || trainedRatio < 4 {
+		t.Errorf("ratio %.2f with the dictionary, %.2f without, want at least 4 and twice as much", trainedRatio, noDictionaryRatio)
 	}
 	if driftedRatio > trainedRatio/1.5 {
 		t.Errorf("ratio after a drift = %.2f, before = %.2f, want it lower by a factor of 1.5", driftedRatio, trainedRatio)

@@ -84,7 +84,7 @@ func TestValue_EncodesDeterministically(t *testing.T) {
 
 func TestSet_RoundTripsRandomValues(t *testing.T) {
 	d := trainDictionary(t, 7)
-	enc, plainEncoder := newEncoder(t, &d), newEncoder(t, nil)
+	enc, noDictionaryEncoder := newEncoder(t, &d), newEncoder(t, nil)
 	set, err := zdict.NewSet()
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +99,7 @@ func TestSet_RoundTripsRandomValues(t *testing.T) {
 		value = append(value, rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "noise")...)
 		e := enc
 		if rapid.Bool().Draw(t, "without dictionary") {
-			e = plainEncoder
+			e = noDictionaryEncoder
 		}
 		got, err := set.Append(nil, e.Append(nil, value))
 		if err != nil || !bytes.Equal(got, value) {

@@ -66,11 +66,11 @@ func TestDecode_RejectsTruncatedRow(t *testing.T) {
 
 // The example in docs/format/table.md must match what Append writes.
 func TestRow_MatchesDocumentedFormat(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/format/table.md")
+	document, err := os.ReadFile("../../../../docs/format/table.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, example, ok := strings.Cut(string(page), "<!-- example -->\n```text\n")
+	_, example, ok := strings.Cut(string(document), "<!-- example -->\n```text\n")
 	if !ok {
 		t.Fatal("docs/format/table.md has no example")
 	}

@@ -48,7 +48,7 @@ type LogFolder struct {
 type Unreadable struct {
 	ID   ID
 	Name string
-	// IsTimelineFile is true for a timeline file, and false for a manifest.
+	// Timeline is true for a timeline file, and false for a manifest.
 	Timeline bool
 	Err      error // *DamagedError, *KeyError or *NewerFormatError
 }
@@ -71,12 +71,12 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 // ListOwn is like List, but includes only the folders that were created by the backup task that
 // owner identifies. A copy of such a folder, in a subfolder or under another name, does not belong
 // to the task, which must not count it, add to it or delete it.
-func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
+func ListOwn(ctx context.Context, t objstore.Target, key *Key, owner Owner) (*Catalog, error) {
 	var lastFolder string // isOwn is cached for this folder, because the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
 		if folder, _, _ := strings.Cut(name, "/"); folder != lastFolder {
-			lastFolder, isOwn = folder, isOwnFolder(o, folder)
+			lastFolder, isOwn = folder, isOwnFolder(owner, folder)
 		}
 		return isOwn
 	})
@@ -123,7 +123,7 @@ func list(ctx context.Context, t objstore.Target, key *Key, include func(name st
 			return nil, err
 		}
 	}
-	l.sort()
+	l.finish()
 	return &l.Catalog, nil
 }
 
@@ -302,7 +302,7 @@ func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 
 // finish adds the files that no manifest has claimed to the catalog, and sorts all of the catalog's
 // lists.
-func (l *lister) sort() {
+func (l *lister) finish() {
 	for _, group := range l.unclaimed {
 		if len(group.Files) > 0 {
 			l.Unclaimed = append(l.Unclaimed, *group)

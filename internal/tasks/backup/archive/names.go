@@ -117,9 +117,9 @@ func folderName(id ID, database, node, suffix string) string {
 
 // isOwnFolder reports whether folder has a name that the task identified by owner could have
 // generated.
-func isOwnFolder(o Owner, folder string) bool {
+func isOwnFolder(owner Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
-	return ok && id.BelongsTo(o) &&
+	return ok && id.BelongsTo(owner) &&
 		(strings.HasSuffix(rest, snapshotsSuffix) || strings.HasSuffix(rest, exportsSuffix) || strings.HasSuffix(rest, timelineSuffix))
 }
 

@@ -192,8 +192,8 @@ func (di *digester) addExtensions(id string, attachments []byte) {
 // addAttachments adds the attachments in listJSON, the stored attachment list of a document or
 // revision. owner names that document or revision in the keys of the digest. addAttachments reads
 // and hashes the contents, because the stored hashes do not prove that the contents are intact.
-func (di *digester) addAttachments(owner string, text []byte) {
-	list, err := attachment.ParseList(text)
+func (di *digester) addAttachments(owner string, listJSON []byte) {
+	list, err := attachment.ParseList(listJSON)
 	must(di.t, err)
 	for _, a := range list {
 		if di.blobDigests[a.Hash] == "" {

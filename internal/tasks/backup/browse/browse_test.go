@@ -136,7 +136,7 @@ func TestOpen_MatchesOriginalDatabase(t *testing.T) {
 // recoverableContents returns the data that Recover restores, for each document for which include
 // returns true. The key of a document is its lower-case ID. The keys of attachments, counters and
 // time series entries contain " of ", which no ID in these tests does.
-func recoverableContents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
+func recoverableContents(t *testing.T, db *database.DB, include func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()
 	digest := backuptest.Digest(t, db)
@@ -144,7 +144,7 @@ func recoverableContents(t *testing.T, db *database.DB, keep func(id string) boo
 		for d, err := range store.Since(tx, 0, 0) {
 			must(t, err)
 			id := strings.ToLower(d.ID)
-			if !keep(id) || d.Collection == docstore.HiLoCollection {
+			if !include(id) || d.Collection == docstore.HiLoCollection {
 				continue
 			}
 			c[id] = string(d.Data.Text())

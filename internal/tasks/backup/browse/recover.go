@@ -118,7 +118,7 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 	}
 	for _, a := range d.attachments {
 		if !slices.ContainsFunc(attached, func(live bundle.Attachment) bool { return live.Hash == a.Hash }) {
-			if err := r.upload(ctx, a.Hash); err != nil {
+			if err := r.stageContent(ctx, a.Hash); err != nil {
 				return fmt.Errorf("attachment %q of document %q: %w", a.Name, d.ID, err)
 			}
 		}
@@ -154,7 +154,7 @@ func (r *recoverer) readLiveDocument(id string) (exists bool, attached []bundle.
 // stageContent copies the content of an attachment from the backup to dst, ahead of the transaction
 // that attaches it. The bytes that stay in memory until then (bundle.Content.Rest) count toward the
 // size of the batch.
-func (r *recoverer) upload(ctx context.Context, h blob.Hash) error {
+func (r *recoverer) stageContent(ctx context.Context, h blob.Hash) error {
 	if r.contents[h] != nil {
 		return nil
 	}

@@ -298,11 +298,11 @@ func (c *capture) writeValues(v *values.View, since *Mark) error {
 			return err
 		}
 		e := valueKeyEntry(value.Key)
-		id, version := e.id(), value.Index
+		id, entryVersion := e.id(), value.Index
 		if e.Kind == guardKind {
-			version = 1 // a restore needs to know only that the guard exists
+			entryVersion = 1 // a restore needs to know only that the guard exists
 		}
-		if c.mark.values[id] = version; since.values[id] == version {
+		if c.mark.values[id] = entryVersion; since.values[id] == entryVersion {
 			continue
 		}
 		e = valueEntry(&value)
@@ -315,9 +315,9 @@ func (c *capture) writeValues(v *values.View, since *Mark) error {
 // writeTransactions writes the cluster-wide transactions after the Raft log index lastClusterTx
 // that the cluster still stores, except for the ones that since already has. It writes a removal
 // for each transaction of since that is no longer among them.
-func (c *capture) writeTransactions(v *values.View, after uint64, since *Mark) error {
+func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, since *Mark) error {
 	c.mark.transactions = versions{}
-	for t, err := range v.Pending(after) {
+	for t, err := range v.Pending(lastClusterTx) {
 		if err != nil {
 			return err
 		}

@@ -44,24 +44,24 @@ func (s *Source) writeFromScratchCopy(ctx context.Context, clusterTxID string, a
 // log index of the last cluster-wide transaction that the copy is known to include. It reads that
 // index before it copies the journal records, so that the copy cannot end before that transaction.
 func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func(lastClusterTx uint64) error) error {
-	export, err := s.DB.Env().Export()
+	pageExport, err := s.DB.Env().Export()
 	if err != nil {
 		return err
 	}
-	defer export.Close()
+	defer pageExport.Close()
 	assembly, err := storage.NewAssembly(s.FS, dir)
 	if err != nil {
 		return err
 	}
 	defer assembly.Abort()
-	if err := s.copyPages(ctx, export, assembly); err != nil {
+	if err := s.copyPages(ctx, pageExport, assembly); err != nil {
 		return err
 	}
 	lastClusterTx, err := s.DB.LastClusterTx(clusterTxID)
 	if err != nil {
 		return err
 	}
-	for record, err := range export.Tail() {
+	for record, err := range pageExport.Tail() {
 		if err == nil {
 			err = cmp.Or(ctx.Err(), assembly.AddRecord(record.Bytes))
 		}
@@ -72,13 +72,13 @@ func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func
 	if err := onEnd(uint64(lastClusterTx)); err != nil {
 		return err
 	}
-	return assembly.Finish(export.Header())
+	return assembly.Finish(pageExport.Header())
 }
 
-func (s *Source) copyPages(ctx context.Context, export *storage.Export, assembly *storage.Assembly) error {
+func (s *Source) copyPages(ctx context.Context, pageExport *storage.Export, assembly *storage.Assembly) error {
 	buf := make([]byte, copyBufferBytes)
 	for {
-		no, pages, err := export.Next(0, buf)
+		no, pages, err := pageExport.Next(0, buf)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -89,7 +89,7 @@ func (s *Source) copyPages(ctx context.Context, export *storage.Export, assembly
 			return err
 		}
 		if s.Progress != nil {
-			s.Progress(Progress{Message: "Copying the database to read one state of it.", Bytes: export.ReadBytes()})
+			s.Progress(Progress{Message: "Copying the database to read one state of it.", Bytes: pageExport.ReadBytes()})
 		}
 	}
 }

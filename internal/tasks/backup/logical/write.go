@@ -116,14 +116,14 @@ func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin 
 	if err != nil {
 		return Result{}, err
 	}
-	r.Point, r.Items, r.TextBytes = point, report.Total(), report.TextBytes
+	r.Point, r.Items, r.TextBytes = point, report.TotalWritten(), report.TextBytes
 	return r, nil
 }
 
 func adaptProgress(progress func(Progress)) func(transfer.Report) {
 	return func(r transfer.Report) {
 		if progress != nil {
-			progress(Progress{Message: r.Message, Items: r.Total(), Bytes: r.TextBytes})
+			progress(Progress{Message: r.Message, Items: r.TotalWritten(), Bytes: r.TextBytes})
 		}
 	}
 }

@@ -20,17 +20,17 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 			chosen.Unreadable = append(chosen.Unreadable, u)
 		}
 	}
-	var ids, descriptions []string
+	var databaseIDs, descriptions []string
 	for _, b := range c.Backups {
 		if !request.matches(b) {
 			continue
 		}
 		chosen.Backups = append(chosen.Backups, b)
-		if !slices.Contains(ids, b.DatabaseID) && (request.LastFileName == "" || request.namesBackup(b.ID)) {
-			ids, descriptions = append(ids, b.DatabaseID), append(descriptions, fmt.Sprintf("%q (ID %s)", b.Database, b.DatabaseID))
+		if !slices.Contains(databaseIDs, b.DatabaseID) && (request.LastFileName == "" || request.namesBackup(b.ID)) {
+			databaseIDs, descriptions = append(databaseIDs, b.DatabaseID), append(descriptions, fmt.Sprintf("%q (ID %s)", b.Database, b.DatabaseID))
 		}
 	}
-	if len(ids) == 0 {
+	if len(databaseIDs) == 0 {
 		return nil, notFoundError(c, chosen, request)
 	}
 	for _, u := range chosen.Unreadable {
@@ -39,17 +39,17 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 		// encrypted with another key than the one that the user gave. Giving a key shows that the
 		// user means a database whose backups it decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
-		if len(ids) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(ids[0]) && (!isKeyError || keyErr.Given == "") {
+		if len(databaseIDs) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(databaseIDs[0]) && (!isKeyError || keyErr.Given == "") {
 			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
 		}
 	}
-	if len(ids) > 1 {
+	if len(databaseIDs) > 1 {
 		return nil, ambiguousSource(descriptions)
 	}
-	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != ids[0] })
-	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(ids[0]) })
+	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != databaseIDs[0] })
+	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(databaseIDs[0]) })
 	for _, unfinished := range c.Unclaimed {
-		if unfinished.ID.BelongsToDatabase(ids[0]) && request.matchesFolder(unfinished.Folder) {
+		if unfinished.ID.BelongsToDatabase(databaseIDs[0]) && request.matchesFolder(unfinished.Folder) {
 			chosen.Unclaimed = append(chosen.Unclaimed, unfinished)
 		}
 	}

@@ -77,7 +77,7 @@ func newView(c *archive.Catalog) *view {
 		timelines[b.Timeline].links = append(timelines[b.Timeline].links, l)
 	}
 	for _, t := range v.timelines {
-		t.buildIndex(v.damageByFile)
+		t.analyze(v.damageByFile)
 	}
 	return v
 }
@@ -143,7 +143,7 @@ func (v *view) tailDamage(e *archive.Environment) error {
 
 // analyze sorts t.links, and derives the fields usable, intact, runs and idleUntil from the links
 // and the log. faults has the damaged files by name.
-func (t *timeline) buildIndex(faults map[string]*archive.DamagedError) {
+func (t *timeline) analyze(faults map[string]*archive.DamagedError) {
 	slices.SortStableFunc(t.links, func(a, b *chainLink) int { return cmp.Compare(a.lastTx(), b.lastTx()) })
 	t.idleUntil = map[storage.TxID]time.Time{}
 	for _, l := range t.links {

@@ -85,7 +85,7 @@ func (c Copy) Run(ctx context.Context, p plan.RestorePath) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Progress: run.progress, Point: point, Notes: notes}, nil
+	return Result{Progress: run.counts, Point: point, Notes: notes}, nil
 }
 
 // CheckFormat returns a *storage.NewerFormatError for a snapshot that was written by a later
@@ -120,27 +120,27 @@ type copier struct {
 	Copy
 	readers [concurrentFetchesMax]archive.PartReader
 
-	mu       sync.Mutex // guards counts, and serializes the calls to Copy.Progress
-	progress Progress
+	mu     sync.Mutex // guards counts, and serializes the calls to Copy.Progress
+	counts Progress
 }
 
 func (c *copier) addToTotal(parts []archive.Part, log []archive.LogFile) {
-	c.progress.TotalFiles += len(parts) + len(log)
+	c.counts.TotalFiles += len(parts) + len(log)
 	for _, p := range parts {
-		c.progress.TotalBytes += p.Size
+		c.counts.TotalBytes += p.Size
 	}
 	for _, f := range log {
-		c.progress.TotalBytes += f.Size
+		c.counts.TotalBytes += f.Size
 	}
 }
 
 func (c *copier) addDone(o archive.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.progress.Files++
-	c.progress.Bytes += o.Size
+	c.counts.Files++
+	c.counts.Bytes += o.Size
 	if c.Progress != nil {
-		c.Progress(c.progress)
+		c.Progress(c.counts)
 	}
 }
 

@@ -110,7 +110,7 @@ func (loc *Location) Points() *Points {
 	if wanted := loc.source.SourceDatabase; wanted != "" {
 		p.Databases = slices.DeleteFunc(p.Databases, func(d *DatabasePoints) bool { return d.ID != wanted && !strings.EqualFold(d.Name, wanted) })
 	}
-	p.addOfficial()
+	p.addOfficialPoints()
 	return p
 }
 
@@ -147,19 +147,19 @@ func (p *Points) addTimelines(overview plan.Overview) {
 }
 
 // addOfficialPoints fills p.List from the restorable backups in p.Databases.
-func (p *Points) addOfficial() {
+func (p *Points) addOfficialPoints() {
 	for _, d := range p.Databases {
-		files := map[string]int{} // for each chain's folder, the number of backups from its last full backup on
+		backupCounts := map[string]int{} // for each chain's folder, the number of backups from its last full backup on
 		for _, b := range d.Backups {
-			if files[b.Chain]++; b.Full {
-				files[b.Chain] = 1
+			if backupCounts[b.Chain]++; b.Full {
+				backupCounts[b.Chain] = 1
 			}
 			if b.Problem == "" {
 				p.List = append(p.List, OfficialPoint{
 					DateTime: b.Time, Location: strings.TrimSuffix(p.Location+"/"+b.Chain, "/"), FileName: b.FileName,
 					DatabaseName: d.Name, NodeTag: b.NodeTag,
 					IsSnapshotRestore: b.Kind == archive.Snapshot, IsIncremental: !b.Full, IsEncrypted: b.Encrypted,
-					FilesToRestore: files[b.Chain],
+					FilesToRestore: backupCounts[b.Chain],
 				})
 			}
 		}

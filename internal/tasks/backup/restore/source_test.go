@@ -66,10 +66,10 @@ func TestFindExports_SelectsChainOrReportsError(t *testing.T) {
 	check := func(properties, want string) {
 		t.Helper()
 		open := func(context.Context, objstore.Destination) (objstore.Target, error) { return folder, nil }
-		b, err := restore.Open(t.Context(), restore.Options{Open: open}, parseSource(t, `{"BackupLocation":"/b"`+properties+`}`))
+		location, err := restore.Open(t.Context(), restore.Options{Open: open}, parseSource(t, `{"BackupLocation":"/b"`+properties+`}`))
 		var chain []restore.Export
 		if err == nil {
-			chain, err = b.FindExports()
+			chain, err = location.FindExports()
 		}
 		got := "days:"
 		for _, e := range chain {

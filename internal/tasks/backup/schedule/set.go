@@ -142,12 +142,12 @@ func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 // running that version before the request is queued, Start waits until it runs the task again. It
 // returns an error of kind fault.Unavailable if ctx ends first, or the reason why the task cannot
 // be opened.
-func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
+func (s *Set) Start(ctx context.Context, taskID, definitionEtag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
 		err := s.waitUntil(ctx, func() bool {
-			t = s.owned[id]
-			return t != nil && t != previous && t.def.Etag >= etag
+			t = s.owned[taskID]
+			return t != nil && t != previous && t.def.Etag >= definitionEtag
 		})
 		if err == nil {
 			select {
@@ -180,33 +180,33 @@ func (s *Set) IsPending(operation int64) bool {
 
 // Delay cancels the running backup of a task, and schedules it again after the given duration. It
 // returns false if no backup is running.
-func (s *Set) Delay(id uint64, delay time.Duration) bool {
-	t := s.ownedTask(id)
+func (s *Set) Delay(taskID uint64, delay time.Duration) bool {
+	t := s.ownedTask(taskID)
 	return t != nil && t.delay(delay)
 }
 
 // Status returns the current status of a task, if this node owns it. It also saves the status if
 // that is due; see task.updateStatus.
-func (s *Set) Status(id uint64) (Status, bool) {
-	if t := s.ownedTask(id); t != nil {
+func (s *Set) Status(taskID uint64) (Status, bool) {
+	if t := s.ownedTask(taskID); t != nil {
 		return t.updateStatus(func(*Status) {}), true
 	}
 	return Status{}, false
 }
 
-func (s *Set) ownedTask(id uint64) *task {
+func (s *Set) ownedTask(taskID uint64) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.owned[id]
+	return s.owned[taskID]
 }
 
 // ReleaseExcept releases the journals and tombstones held for all tasks except the running tasks
 // and the tasks in taskIDs. This is called a sweep. It works in the background, and does nothing
 // while the set of kept tasks is unchanged.
-func (s *Set) ReleaseExcept(ids []uint64) {
+func (s *Set) ReleaseExcept(taskIDs []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.owned)) // one-time backups have the ID 0
+	keep := slices.AppendSeq(append([]uint64{0}, taskIDs...), maps.Keys(s.owned)) // one-time backups have the ID 0
 	slices.Sort(keep)
 	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKept) || s.closeCtx.Err() != nil {
 		return

@@ -12,12 +12,12 @@ func atMinute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.U
 // reportLog merges into s the status that a Runner with one target reports at nowMinute. The Runner
 // reports the commits after sinceMinute as unprotected. If shipped is set, it has shipped the
 // commits up to sinceMinute; otherwise it has shipped nothing.
-func reportLog(s *Status, location string, now, since int, shipped bool) {
-	log := &backup.LogStatus{UnprotectedFor: atMinute(now).Sub(atMinute(since))}
+func reportLog(s *Status, location string, nowMinute, sinceMinute int, shipped bool) {
+	log := &backup.LogStatus{UnprotectedFor: atMinute(nowMinute).Sub(atMinute(sinceMinute))}
 	if shipped {
-		log.Time = atMinute(since)
+		log.Time = atMinute(sinceMinute)
 	}
-	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(now))
+	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(nowMinute))
 }
 
 // wantUnprotected checks Target.UnprotectedFor, the period whose commits may be missing from the

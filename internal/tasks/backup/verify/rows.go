@@ -25,7 +25,7 @@ var kindNames = map[bundle.Kind]string{
 // continues. It never stops between rows that share an etag, since that call would skip the rest of
 // them.
 func visitChanges(
-	db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error,
+	db *database.DB, after, upTo int64, kinds bundle.Kinds, visit func(*storage.ReadTx, *bundle.Change) error,
 ) (reached int64, err error) {
 	reached = upTo
 	err = db.View(func(tx *storage.ReadTx) error {
@@ -38,7 +38,7 @@ func visitChanges(
 				reached = last
 				return nil
 			}
-			if err := read(tx, &c); err != nil {
+			if err := visit(tx, &c); err != nil {
 				return err
 			}
 			rows, size, last = rows+1, size+c.Row.FieldBytes(), c.Etag

@@ -66,13 +66,13 @@ func httpStatus(err error) int {
 	return 0
 }
 
-func newClient(settings connection.ElasticSettings, node connection.Node) (*client, error) {
+func newClient(settings connection.ElasticSettings, localNode connection.Node) (*client, error) {
 	c := &client{}
 	for i, text := range settings.Nodes {
 		switch u, err := url.Parse(strings.TrimSpace(text)); {
 		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
 			return nil, invalidf("Nodes[%d] is not a URL such as https://search.example.com:9200", i)
-		case node.RequireTLS && u.Scheme != "https":
+		case localNode.RequireTLS && u.Scheme != "https":
 			return nil, invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel",
 				u.Host)
 		default:
@@ -82,7 +82,7 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 	if len(c.nodes) == 0 {
 		return nil, invalidf("Nodes is empty: add a URL such as https://search.example.com:9200")
 	}
-	tlsConfig, auth := &tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12}, cmp.Or(settings.Authentication, &connection.ElasticAuthentication{})
+	tlsConfig, auth := &tls.Config{RootCAs: localNode.RootCAs, MinVersion: tls.VersionTLS12}, cmp.Or(settings.Authentication, &connection.ElasticAuthentication{})
 	encode := func(a, b string) string { return base64.StdEncoding.EncodeToString([]byte(a + ":" + b)) }
 	switch key := auth.APIKey; {
 	case key != nil && key.Encoded+key.Key != "":
@@ -96,7 +96,7 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 		}
 	}
 	c.http = &http.Client{
-		Transport: node.Policy.Transport(tlsConfig), Timeout: requestTimeout,
+		Transport: localNode.Policy.Transport(tlsConfig), Timeout: requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c, nil

@@ -81,12 +81,12 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 		if err != nil {
 			return err
 		}
-		version := c.ChangeVector
+		changeVector := c.ChangeVector
 		if replaces(idx) {
-			version = ""
+			changeVector = ""
 		}
 		ops := r.getOrAdd(idx)
-		ops.entries = append(ops.entries, entry{change: i, id: entryID(id, version, entryCounts[idx.name]), source: body.Text()})
+		ops.entries = append(ops.entries, entry{change: i, id: entryID(id, changeVector, entryCounts[idx.name]), source: body.Text()})
 		entryCounts[idx.name]++
 	}
 	for _, idx := range indexes {
@@ -102,14 +102,14 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 // orders/1|2|. If changeVector is not empty, every ID includes its hash, so that the entries of
 // different versions of the document coexist: orders/1|<hash>|1|. An ID that would be too long is
 // replaced by its hash.
-func entryID(document, version string, n int) string {
-	id := document
+func entryID(documentID, changeVector string, n int) string {
+	id := documentID
 	switch {
-	case version != "":
-		sum := sha256.Sum256([]byte(version))
-		id = fmt.Sprintf("%s|%x|%d|", document, sum[:8], n+1)
+	case changeVector != "":
+		sum := sha256.Sum256([]byte(changeVector))
+		id = fmt.Sprintf("%s|%x|%d|", documentID, sum[:8], n+1)
 	case n > 0:
-		id = fmt.Sprintf("%s|%d|", document, n+1)
+		id = fmt.Sprintf("%s|%d|", documentID, n+1)
 	}
 	if len(id) > idBytesMax {
 		return fmt.Sprintf("%x|", sha256.Sum256([]byte(id)))

@@ -30,24 +30,24 @@ const (
 // refreshPartitions starts reading the partitions that the consumer does not read yet. stored has
 // the offsets that the sink has stored, by topic. Only Open passes it; later calls pass nil.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
-	cluster, err := describeTopics(ctx, c.client, c.options.Queues)
+	metadata, err := describeTopics(ctx, c.client, c.options.Queues)
 	if err != nil {
 		return err
 	}
 	c.refreshedAt = time.Now()
 	var added []topicPartition
 	// topics seen for the first time in this call, for which the sink has stored no offsets
-	newTopics := map[string]bool{}
-	for i := range cluster.Topics {
-		described := &cluster.Topics[i]
-		name, logID := topicName(described), topicLogID(cluster, described)
+	topicsWithoutOffsets := map[string]bool{}
+	for i := range metadata.Topics {
+		described := &metadata.Topics[i]
+		name, logID := topicName(described), topicLogID(metadata, described)
 		if err := kerr.ErrorForCode(described.ErrorCode); err != nil {
 			return topicError(name, "Read", err)
 		}
 		t := c.topics[name]
 		if t == nil {
 			t = &topic{logID: logID, partitions: map[int32]*partition{}}
-			c.topics[name], newTopics[name] = t, stored[name].Log == ""
+			c.topics[name], topicsWithoutOffsets[name] = t, stored[name].Log == ""
 		}
 		if t.logID != logID {
 			return fmt.Errorf("topic %q was deleted and created again: the sink reads it from its beginning", name)
@@ -61,17 +61,17 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 	if len(added) == 0 {
 		return nil
 	}
-	return c.assign(ctx, added, stored, newTopics)
+	return c.assign(ctx, added, stored, topicsWithoutOffsets)
 }
 
 // topicLogID returns an ID that distinguishes a topic from other topics of the same name: its topic
 // ID, or the ID of the Kafka cluster if the brokers are too old to have topic IDs.
-func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
+func topicLogID(metadata *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
 		return hex.EncodeToString(t.TopicID[:])
-	case cluster.ClusterID != nil:
-		return "cluster " + *cluster.ClusterID
+	case metadata.ClusterID != nil:
+		return "cluster " + *metadata.ClusterID
 	}
 	return "unknown"
 }
@@ -88,7 +88,7 @@ func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) s
 // that was not stored, assign queues a marker at the preceding offset (see consumer.markers), so
 // that the sink stores the start.
 func (c *consumer) assign(
-	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
+	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, topicsWithoutOffsets map[string]bool,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -102,7 +102,7 @@ func (c *consumer) assign(
 	}
 	groupOffsets, err := c.groupOffsets(ctx,
 		slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool {
-			return !newTopics[tp.topic] || stored[tp.topic].Start != consume.Configured
+			return !topicsWithoutOffsets[tp.topic] || stored[tp.topic].Start != consume.Configured
 		}))
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (c *consumer) assign(
 		next, isStored := stored[tp.topic].Next[tp.partition]
 		if isStored = isStored && stored[tp.topic].Log == t.logID; !isStored {
 			var inGroup bool
-			if next, inGroup = groupOffsets[tp]; !inGroup && newTopics[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
+			if next, inGroup = groupOffsets[tp]; !inGroup && topicsWithoutOffsets[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
 				next = endOffsets[tp]
 			}
 			next = min(max(next, firstOffsets[tp]), endOffsets[tp])

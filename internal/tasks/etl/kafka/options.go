@@ -14,14 +14,14 @@ import (
 // set, it lists them. If numberMax is set, the value is an integer from numberMin to numberMax.
 // Otherwise any string is valid.
 type optionSpec struct {
-	values   []string
-	from, to int
+	values               []string
+	numberMin, numberMax int
 }
 
 var (
 	booleanSpec      = optionSpec{values: []string{"true", "false"}}
-	sizeSpec         = optionSpec{from: bytesMin, to: bytesMax}
-	millisecondsSpec = optionSpec{from: 1000, to: 900_000}
+	sizeSpec         = optionSpec{numberMin: bytesMin, numberMax: bytesMax}
+	millisecondsSpec = optionSpec{numberMin: 1000, numberMax: 900_000}
 )
 
 // optionSpecs lists the supported options. A connection string serves both producers and consumers,
@@ -46,7 +46,7 @@ var optionSpecs = map[string]optionSpec{
 	"compression.type":         {values: []string{"none", "gzip", "snappy", "lz4", "zstd"}},
 	"partitioner":              {values: []string{"murmur2_random", "consistent_random"}},
 	"message.max.bytes":        sizeSpec,
-	"linger.ms":                {to: 1000},
+	"linger.ms":                {numberMax: 1000},
 	"transaction.timeout.ms":   millisecondsSpec,
 	"transactional.id":         {},
 
@@ -108,8 +108,8 @@ func parseOptions(given map[string]string) (parsedOptions, error) {
 			}
 			value = spec.values[i]
 		}
-		if n, err := strconv.Atoi(value); spec.to > 0 && (err != nil || n < spec.from || n > spec.to) {
-			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, spec.from, spec.to)
+		if n, err := strconv.Atoi(value); spec.numberMax > 0 && (err != nil || n < spec.numberMin || n > spec.numberMax) {
+			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, spec.numberMin, spec.numberMax)
 		}
 		parsed[name] = value
 	}

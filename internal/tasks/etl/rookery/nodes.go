@@ -73,14 +73,14 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 // contactedURL is the URL that returned the topology, and usableURLs has the usable URL that the
 // topology lists, if any. It prefers contactedURL, provided that the database is hosted there or
 // there is no alternative.
-func (d *destination) chooseSingleNode(ctx context.Context, address string, nodes []string) []string {
-	if len(nodes) == 0 || nodes[0] == address {
-		return []string{address}
+func (d *destination) chooseSingleNode(ctx context.Context, contactedURL string, usableURLs []string) []string {
+	if len(usableURLs) == 0 || usableURLs[0] == contactedURL {
+		return []string{contactedURL}
 	}
-	if _, err := d.fetchStats(ctx, address); err == nil {
-		return []string{address}
+	if _, err := d.fetchStats(ctx, contactedURL); err == nil {
+		return []string{contactedURL}
 	}
-	return nodes
+	return usableURLs
 }
 
 func (d *destination) databaseURL(node, path string) string {

@@ -92,11 +92,11 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (stor
 // conflictError returns the error for a position document that did not have the expected change
 // vector. It is load.ErrFenced if a later term has claimed the document. Otherwise it wraps
 // concurrencyErr, the server's response.
-func (d *destination) conflictError(ctx context.Context, term uint64, conflict error) error {
+func (d *destination) conflictError(ctx context.Context, term uint64, concurrencyErr error) error {
 	if stored, err := d.readPosition(ctx, d.node); err == nil && stored.Term > term {
 		return load.ErrFenced
 	}
-	return fmt.Errorf("the document %s at the destination was changed by someone else: %w", d.positionID(), conflict)
+	return fmt.Errorf("the document %s at the destination was changed by someone else: %w", d.positionID(), concurrencyErr)
 }
 
 // readFirstChangeVector returns the change vector of the first result in a bulk_docs response,

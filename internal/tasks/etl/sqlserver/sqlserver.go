@@ -18,7 +18,7 @@ import (
 
 // createPositionTable is the statement that creates the table in which each transform stores its
 // owner's term and its position.
-const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
+const createPositionTable = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position nvarchar(max) NOT NULL)"
 
 // sessionSetup makes the server report row counts, reject values that it would otherwise truncate,
@@ -44,7 +44,7 @@ func New(o load.Options) (load.Destination, error) {
 		// The server allows 1,000 rows and 2,100 parameters, of which sp_executesql uses two.
 		RowsMax: 1000, ParametersMax: 2000,
 		Begin: "BEGIN TRANSACTION", Commit: "COMMIT TRANSACTION", Rollback: "IF @@TRANCOUNT > 0 ROLLBACK TRANSACTION",
-		CreatePosition: createPosition, TryCreatePosition: createPosition,
+		CreatePosition: createPositionTable, TryCreatePosition: createPositionTable,
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) SELECT @p1, 0, 0, N'' " +
 			"WHERE NOT EXISTS (SELECT 1 FROM " + sql.PositionTable + " WITH (UPDLOCK, HOLDLOCK) WHERE task = @p1)",
 		NoRows:  "WHERE 1 = 0",

@@ -76,15 +76,15 @@ func (c *connection) receive(r io.Reader, p []byte) (int, error) {
 // withClient calls fn with the SFTP client. fn should finish quickly: if ctx is canceled and fn
 // does not return within cancelGrace, the connection is closed. An error from fn also ends the
 // connection, unless it is a status response of the SFTP server, such as "no such file".
-func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
+func (c *connection) withClient(ctx context.Context, fn func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return c.withClientEvenIfCanceled(ctx, requests)
+	return c.withClientEvenIfCanceled(ctx, fn)
 }
 
 // withClientEvenIfCanceled is like withClient, but calls fn even if ctx is already canceled.
-func (c *connection) withClientEvenIfCanceled(ctx context.Context, requests func(*sftp.Client) error) error {
+func (c *connection) withClientEvenIfCanceled(ctx context.Context, fn func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)
 	defer context.AfterFunc(ctx, func() {
@@ -95,7 +95,7 @@ func (c *connection) withClientEvenIfCanceled(ctx context.Context, requests func
 		}
 	})()
 	c.addWaiting(1)
-	err := requests(c.client)
+	err := fn(c.client)
 	c.addWaiting(-1)
 	if _, isStatus := errors.AsType[*sftp.StatusError](err); err != nil && !isStatus && !errors.Is(err, fs.ErrNotExist) &&
 		!errors.Is(err, fs.ErrPermission) {

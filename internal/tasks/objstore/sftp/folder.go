@@ -71,12 +71,12 @@ func (f *Folder) currentConnection(ctx context.Context) (*connection, error) {
 }
 
 // withClient calls connection.withClient on the current connection, connecting first if necessary.
-func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
+func (f *Folder) withClient(ctx context.Context, fn func(*sftp.Client) error) error {
 	conn, err := f.currentConnection(ctx)
 	if err != nil {
 		return err
 	}
-	return conn.withClient(ctx, requests)
+	return conn.withClient(ctx, fn)
 }
 
 // stat returns information about a file, or nil if there is no such file or name is a directory.

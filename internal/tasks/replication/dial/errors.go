@@ -50,12 +50,12 @@ func (e *misdirectedError) Error() string { return e.Why }
 // nextAttempts returns the attempts to make after the node at referrerURL has sent this response.
 // If that node is willing to serve as a fallback, they are the preferred node and then referrerURL
 // again, with force set. If it is not, they are all the nodes that it named.
-func (e *misdirectedError) nextAttempts(from string) (list []attempt) {
+func (e *misdirectedError) nextAttempts(referrerURL string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
 			list = append(list, attempt{url: e.URLs[0]})
 		}
-		return append(list, attempt{url: from, force: true})
+		return append(list, attempt{url: referrerURL, force: true})
 	}
 	for _, address := range e.URLs {
 		list = append(list, attempt{url: address})

@@ -281,6 +281,6 @@ func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *l
 func (s *Store) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	tasks, deliveries := maps.Clone(s.checkpoints), slices.Clone(s.deliveries)
-	return func() { s.Configure(func(*Behavior) { s.checkpoints, s.deliveries = tasks, deliveries }) }
+	checkpoints, deliveries := maps.Clone(s.checkpoints), slices.Clone(s.deliveries)
+	return func() { s.Configure(func(*Behavior) { s.checkpoints, s.deliveries = checkpoints, deliveries }) }
 }
