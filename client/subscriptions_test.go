@@ -143,7 +143,7 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 		<-time.After(time.Second)
 		status, err := subs.Status(ctx, name)
 		if err != nil || status.Name != name || status.Owner != "A" || status.Delivered != 1 || len(status.Workers) != 2 || len(second)+len(standby) > 0 {
-			t.Fatalf("got %+v, %v, want the values that the doc comment of this test lists", status, err)
+			t.Fatalf("status = %+v, %v with %d second and %d standby deliveries, want name %q, owner A, 1 delivered, 2 workers and no such deliveries", status, err, len(second), len(standby), name)
 		}
 		must(t, subs.Drop(ctx, name, "TakeOver"))
 		wantAs[*client.SubscriptionClosedError](t, <-second)
@@ -185,7 +185,7 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 		}
 		dead, total, err := subs.DeadLetters(t.Context(), name, client.DeadLetterQuery{})
 		if err != nil || total != 1 || dead[0].ID != "members/bo" || dead[0].Error != "no stock" || dead[0].Tries != 2 {
-			t.Errorf("got %+v, %v, want the values that the doc comment of this test lists", dead, err)
+			t.Errorf(`dead letters = %+v, %v (total %d), want only members/bo with error "no stock" after 2 tries`, dead, err, total)
 		}
 		for _, want := range []int64{1, 0} {
 			if n, err := subs.Discard(t.Context(), name, "members/bo"); n != want || err != nil {

@@ -70,18 +70,18 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	})
 	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf("err = %v, want a TransactionConflictError with ID %q and Actual %d", err, marker+"/d", first.Index)
 	}
 	_, err = submit(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf("err = %v, want a TransactionConflictError with Key %q", err, marker+"/k")
 	}
 	result, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
 	if err != nil || result.Exchange.Successful || result.Exchange.Index != first.Index || string(result.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
+		t.Errorf("PutCompareExchange = %+v, %v, want an unsuccessful exchange with index %d and value %s", result.Exchange, err, first.Index, value)
 	}
 	if result, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(result.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
+		t.Errorf("DeleteCompareExchange = %+v, %v, want value %s and no error", result.Exchange, err, value)
 	}
 	put(t, c, marker+"/Second", 0, "2", `{"a":"`+marker+`"}`)
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 7}}})
@@ -96,10 +96,10 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	pending := fmt.Sprintf("%d: superman/D{\"of\":\"superman/D\"} superman/gone\n", first.Index)
 	for range 2 {
 		if got := formatValues(t, c, "db"); got != want {
-			t.Errorf("got\n%swant\n%s", got, want)
+			t.Errorf("values =\n%swant\n%s", got, want)
 		}
 		if got := formatPending(t, c, "db", 0); got != pending {
-			t.Errorf("got\n%swant\n%s", got, pending)
+			t.Errorf("pending transactions =\n%swant\n%s", got, pending)
 		}
 		checkValues(t, c)
 		if err := c.Close(); err != nil {
@@ -123,7 +123,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		return nil
 	})
 	if fault.Of(err) != fault.Corrupt || !strings.Contains(err.Error(), "another key") {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf(`err = %v, want a Corrupt fault containing "another key"`, err)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	c = mustOpen(t, testOptions(disk)) // no encryption key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf("err = %v, want an error containing %q", err, `"db" is encrypted`)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 			}
 		}
 		if got := formatValues(t, c, "db"); got != "" {
-			t.Errorf("values of the database = %s, want the values that this test's comment describes", got)
+			t.Errorf("values of the database = %s, want none", got)
 		}
 		current, _ := c.State().Database("db")
 		propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
@@ -225,12 +225,12 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	})
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
 	if got := formatValues(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
-		t.Errorf("values of the database = %s, want the values that this test's comment describes", got)
+		t.Errorf("values of the database = %s, want them to contain ID %q, key %q and identity %q", got, id, key, key[1:]+"|")
 	}
 	checkValues(t, c)
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.DeleteCompareExchange{Name: "db", Key: key + "k"}})
 	if _, ok := errors.AsType[*values.CompareExchangeKeyTooLongError](err); !ok {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf("err = %v, want a CompareExchangeKeyTooLongError", err)
 	}
 }
 
@@ -296,6 +296,6 @@ func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")}); !errors.Is(err, io.EOF) {
-		t.Errorf("err = %v, want the error that this test's comment describes", err)
+		t.Errorf("Propose() error = %v, want io.EOF", err)
 	}
 }

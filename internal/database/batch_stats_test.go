@@ -21,7 +21,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 	// The first batch holds the command with which runQueued blocks the committer. The second holds
 	// the commands that were queued behind it.
 	if len(stats.Recent) != 2 {
-		t.Fatalf("unexpected result: %+v", stats)
+		t.Fatalf("stats = %+v, want 2 entries in Recent", stats)
 	}
 	last := stats.Recent[1]
 	if last.Commands != 3 || last.Refused != 1 || last.Bytes <= 10 || last.Start.IsZero() || last.Duration <= 0 {
@@ -61,7 +61,7 @@ func TestEnvironments_ReportIO(t *testing.T) {
 	db := openDB(t, memfs.New())
 	envs := db.Environments()
 	if len(envs) != 1 || envs[0].Name != "documents" || envs[0].Type != "Documents" || envs[0].Dir != "db1" {
-		t.Fatalf("unexpected result: %+v", envs)
+		t.Fatalf("environments = %+v, want one named documents, of type Documents, in directory db1", envs)
 	}
 	// the first write also grows the data file, so the test examines the second
 	if err := db.Do(t.Context(), newPut("a", `{}`)); err != nil {
@@ -74,7 +74,7 @@ func TestEnvironments_ReportIO(t *testing.T) {
 	events, _ := envs[0].IO.Since(last, 10, nil)
 	// Other events are allowed, because the next journal may be created at the same time.
 	if !slices.ContainsFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite }) {
-		t.Errorf("unexpected result: %+v", events)
+		t.Errorf("events = %+v, want at least one JournalWrite", events)
 	}
 	if open := envs[0].Transactions(); len(open) != 0 {
 		t.Errorf("an idle database has open transactions: %+v", open)

@@ -81,7 +81,7 @@ orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_ty
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
 	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
-		t.Errorf("got %+v, want the result that the test's comment describes", got)
+		t.Errorf("messages = %+v, want the second to be a tombstone and the third to have key k", got)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 		"max.message.bytes")
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
 		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
-		t.Errorf("got %+v, want the result that the test's comment describes", r)
+		t.Errorf("refusal = %+v, want only change 1 refused", r)
 	}
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))

@@ -106,7 +106,7 @@ func TestRabbitMQ_DeliversAtLeastOnceWithStableMessageIDs(t *testing.T) {
 	got, ok, err := ch.Get(name, true)
 	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent ||
 		got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
-		t.Fatalf("got %+v, want the result that the test's comment describes", got)
+		t.Fatalf(`message = %+v, want a persistent message A:1 with body {"a":1} and partition key orders/1`, got)
 	}
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
@@ -116,7 +116,7 @@ func TestRabbitMQ_DeliversAtLeastOnceWithStableMessageIDs(t *testing.T) {
 	c.Close()
 	must(t, c.Open(t.Context(), nil))
 	if m := wantMessages(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
-		t.Errorf("got %+v, want the result that the test's comment describes", m)
+		t.Errorf("first message = %+v, want source %v and content type application/json", m, o.Source)
 	}
 	must(t, c.Acknowledge(t.Context()))
 	c.Close()
@@ -228,7 +228,7 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(2, exchange, "good", large), routedChange(3, exchange, "good", `{}`)),
 		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
-		t.Errorf("got %+v, want the result that the test's comment describes", r)
+		t.Errorf("refusal = %+v, want Loaded false and only change 0 refused", r)
 	}
 	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(5, "absent", "", `{}`)), `exchange "absent" does not exist`)

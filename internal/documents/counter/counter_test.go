@@ -198,8 +198,12 @@ func TestMerge_AgreesOnTheName(t *testing.T) {
 // FuzzDecodeGroup checks that decoding a group never panics, and that a group which has been
 // decoded and encoded once encodes to the same bytes again.
 func FuzzDecodeGroup(f *testing.F) {
-	f.Add([]byte("\x01\x03A-x\x0a\x05likes\x00\x01\x00\x02\x00"))
-	f.Add([]byte("\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x01\x02"))
+	for _, seed := range []string{"\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x00", "\x01\x03A-x\x0c\x05likes\x00\x01\x00\x02\x01\x02"} {
+		if _, ok := counter.ReencodeGroup([]byte(seed)); !ok {
+			f.Errorf("the seed %x does not decode", seed)
+		}
+		f.Add([]byte(seed))
+	}
 	f.Fuzz(func(t *testing.T, field []byte) {
 		encoded, ok := counter.ReencodeGroup(field)
 		if !ok {

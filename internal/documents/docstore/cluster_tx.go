@@ -74,7 +74,7 @@ func (s *Store) addsEntryToClusterTx() bool {
 // happens when another replica applied the transaction first and replicated the result, possibly
 // through another group.
 func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (bool, error) {
-	w := s.startWrite(tx, "KnowsDecision", Any())
+	w := s.startWrite(tx, "HasClusterTx", Any())
 	w.setID(id)
 	w.load()
 	if w.err != nil || !w.exists && !w.wasDeleted ||

@@ -3,7 +3,7 @@ package docstore
 import "github.com/rookerydb/rookery/internal/storage"
 
 // verbUpdateExtensions identifies a write by UpdateExtensions.
-const verbUpdateExtensions = "Extend"
+const verbUpdateExtensions = "UpdateExtensions"
 
 // UpdateExtensions changes the lists of attachments, counters and time series in a document's
 // metadata. It is a write of the document, which gets a new etag, change vector and time, and a
@@ -47,7 +47,7 @@ func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, previousSna
 // AllocateEtag allocates the next etag for a row of an extension, and returns it with the change
 // vector of that write. The vector is valid until the store's next write.
 func (s *Store) AllocateEtag(tx *storage.WriteTx) (etag int64, vector []byte, err error) {
-	w := s.startWrite(tx, "TakeEtag", Any())
+	w := s.startWrite(tx, "AllocateEtag", Any())
 	w.stamp()
 	w.putState()
 	etag, vector = w.state.etag, w.vector

@@ -164,7 +164,7 @@ func (w *write) putRemovalRecord(r RemovedRevision, revisionVector []byte) {
 // ApplyRemovedRevision applies a removal from another replica, and stores its record. It is
 // idempotent.
 func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) error {
-	w := s.startWrite(tx, "ApplyRemoved", Any())
+	w := s.startWrite(tx, "ApplyRemovedRevision", Any())
 	if w.err == nil {
 		w.err = checkID(r.ID)
 	}

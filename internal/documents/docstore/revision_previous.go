@@ -115,7 +115,7 @@ func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error
 	if !force && (s.restoring || s.revisionPolicies.Load() == nil) { // the common case
 		return nil
 	}
-	w := s.startWrite(tx, "SaveState", Any())
+	w := s.startWrite(tx, "EnsureRevision", Any())
 	w.setID(id)
 	w.load()
 	w.savesPrevious = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).keepsAny()

@@ -19,7 +19,7 @@ func (s *Store) RewriteExtensions(tx *storage.WriteTx, id string, change func(*E
 
 // rewrite stores a document again under a new etag, modified only by change.
 func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Document, error) {
-	w := s.startWrite(tx, "SetLists", Any())
+	w := s.startWrite(tx, "rewrite", Any())
 	w.setID(id)
 	w.needsOldBody = true
 	w.load()

@@ -116,7 +116,7 @@ func TestTable_DecimalCommas(t *testing.T) {
 	wantColumn(t, "\t", "1,5", options{}, `"1,5"`, "set the decimal separator")
 	report := wantTable(t, "a;b;c\n0,5;1.500;192.168.100.200\n", options{}, `{"a":0.5,"b":1500,"c":"192.168.100.200"}`, "")
 	if report.Table.Decimal != "," || len(report.Notes) != 2 {
-		t.Errorf("the report has %+v and the notes %q, want the report that the comment of this test describes", report.Table, report.Notes)
+		t.Errorf("table, notes = %+v, %q, want a decimal comma and 2 notes", report.Table, report.Notes)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 	// number. It omits the empty column at the end. The report must therefore have three columns,
 	// and no notes.
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
-		t.Errorf("the report has %+v and the notes %q, want the report that the comment of this test describes", report.Columns, report.Notes)
+		t.Errorf("columns, notes = %+v, %q, want 3 columns and no notes", report.Columns, report.Notes)
 	}
 	opts := options{
 		Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}},

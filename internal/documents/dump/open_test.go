@@ -96,7 +96,7 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 		unknown = append(unknown, u.Name)
 	}
 	if report.BuildVersion != 60002 || report.UnknownCount != 4 || !cmp.Equal(unknown, []string{"New", "Compressed", "n", "s"}) {
-		t.Errorf("Report() = %+v, want the report that the comment of this test describes", report)
+		t.Errorf("Report() = %+v, want BuildVersion 60002 and 4 unknown names: New, Compressed, n, s", report)
 	}
 	if at := report.Unknown[0].At; file[at.Off:at.Off+5] != `"New"` || at.Line != 1 || at.Col != at.Off+1 {
 		t.Errorf("the member New is reported at %s, want the position of its name", at)
@@ -118,7 +118,7 @@ func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	}
 	report := r.Report()
 	if report.Skipped[dump.Documents] != 2 || report.Skipped[dump.DatabaseRecord] != 1 || report.Read[dump.Indexes] != 1 || report.Bad != 0 {
-		t.Errorf("Report() = %+v, want the report that the comment of this test describes", report)
+		t.Errorf("Report() = %+v, want 2 documents and 1 database record skipped, 1 index read and Bad 0", report)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestCSV_ConvertsCellsAndColumnPaths(t *testing.T) {
 		t.Helper()
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
-			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
+			t.Errorf("items of %q = %v, %v, want one item with text %s", file, got, err, want)
 		}
 	}
 	// IDs and collections go into the metadata, and dotted names become nested objects.
@@ -197,7 +197,7 @@ func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 	} {
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
-			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
+			t.Errorf("items read from %q = %v, %v, want only %s and no error", file, got, err, want)
 		}
 	}
 	if got, err := read(t, "sep=a,b\n1,2\n", dump.ReadOptions{Format: dump.CSV}); err != nil || len(got) != 1 || got[0].Text != `{"sep=a":1,"b":2}` {

@@ -67,7 +67,7 @@ func TestHistory_MergesSmallBatches(t *testing.T) {
 	x := runTwoBatches(db)
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Batches != 2 || list[0].Mapped != 10 || list[0].Removed != 1 {
-		t.Errorf("Batches() = %+v, want one record with the counts listed in the test's doc comment", list)
+		t.Errorf("Batches() = %+v, want one record with 2 batches, 10 mapped and 1 removed", list)
 	}
 	if more, _ := x.Batches(1, 10, nil); len(more) > 0 {
 		t.Errorf("Batches(after 1) = %+v, want no records", more)
@@ -89,7 +89,7 @@ func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	x.Pause() // waits for the end of the batch
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Mapped != 2 || list[0].Entries != 4 || list[0].Groups != 2 {
-		t.Errorf("Batches() = %+v, want one record with the counts listed in the test's doc comment", list)
+		t.Errorf("Batches() = %+v, want one record with 2 mapped, 4 entries and 2 groups", list)
 	}
 	if st, err := x.Stats(); err != nil || st.MaxEntriesPerDocument != 3 {
 		t.Errorf("Stats() = %+v, %v, want MaxEntriesPerDocument 3", st, err)

@@ -51,8 +51,8 @@ func TestOptionalChains_RewriteReadsButNotAssignments(t *testing.T) {
 }
 
 // Each source accesses only members that exist, and must give the same result whether or not the
-// test first applies OptionalChains to it. Note that Compile also applies OptionalChains to a
-// PatchBody, and falls back to its input only if the rewritten text does not compile.
+// test first applies OptionalChains to it. The sources are compiled as a Function, because Compile
+// would apply OptionalChains to a PatchBody itself.
 func TestOptionalChains_PreserveResults(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parseDoc(t, orderJSON())}
@@ -67,7 +67,7 @@ func TestOptionalChains_PreserveResults(t *testing.T) {
 	} {
 		var texts [2]string
 		for i, s := range []string{source, applyInsertions(source, script.OptionalChains(source))} {
-			p, err := e.Compile(s, script.PatchBody)
+			p, err := e.Compile(s, script.Function)
 			if err != nil {
 				t.Fatalf("%s: %v", s, err)
 			}

@@ -132,7 +132,7 @@ func TestChild_WorksWithoutLocking(t *testing.T) {
 	b := mustAlloc(t, a, frameBytes)
 	defer a.Free(b)
 	if got := a.Stats(); got.LockedBytes != 0 || got.LockFailures != 1 || got.Bytes != secret.ChunkBytes {
-		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
+		t.Errorf("Stats() = %+v, want Bytes %d, LockedBytes 0 and LockFailures 1", got, secret.ChunkBytes)
 	}
 	if *s.Open() != *newKey() || s.Locked() {
 		t.Errorf("Locked() = %v, want an intact key that is not locked", s.Locked())
@@ -161,7 +161,7 @@ func TestChild_FailsWithMustLock(t *testing.T) {
 		}
 	}
 	if got := a.Stats(); got != (secret.Stats{LockFailures: 1}) {
-		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
+		t.Errorf("Stats() = %+v, want LockFailures 1 and all else zero", got)
 	}
 	if *key != [secret.KeyBytes]byte{} {
 		t.Errorf("source key = %x after Seal failed, want zeros", *key)
@@ -178,7 +178,7 @@ func TestChild_LeavesHeadroomForKeys(t *testing.T) {
 		defer a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	}
 	if got := a.Stats(); got.Bytes != 4*secret.ChunkBytes || got.LockedBytes != secret.ChunkBytes || got.LockFailures != 3 {
-		t.Errorf("Stats = %+v, want one lock failure and no locked bytes for each chunk that the limit refuses (see the test's comment)", got)
+		t.Errorf("Stats() = %+v, want Bytes %d, LockedBytes %d and LockFailures 3", got, 4*secret.ChunkBytes, secret.ChunkBytes)
 	}
 	for range 60 {
 		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{MustLock: true})

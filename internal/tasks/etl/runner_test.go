@@ -59,7 +59,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.retryAll()
 		n.wantCounts(39, 0)
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
-			t.Errorf("status = %+v, want the status described in this test's comment", s)
+			t.Errorf("status = %+v, want Idle with 39 processed and 3 failed in Batches[0]", s)
 		}
 		n.put("orders/3", `"Bad":true`)
 		n.wantCounts(39, 1)
@@ -152,7 +152,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
-				t.Fatalf("status = %+v, want the status described in this test's comment", s)
+				t.Fatalf(`status = %+v (reported: %v), want Retrying with reason "the *** is down", a lag of 10 documents and a non-nil report`, s, n.ownership.lastReported())
 			}
 			advanceClock(wait)
 		}
@@ -179,13 +179,13 @@ func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 		n.injectFault(loadtest.Panics, false)
 		n.start()
 		if s := n.status(); !strings.Contains(s.Reason, "panicked") {
-			t.Errorf("status = %+v, want the status described in this test's comment", s)
+			t.Errorf(`status = %+v, want a reason containing "panicked"`, s)
 		}
 		n.injectFault(loadtest.Hangs, true)
 		n.start()
 		advanceClock(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
-			t.Errorf("status = %+v, want the status described in this test's comment", s)
+			t.Errorf(`status = %+v, want a reason ending in "has not answered within 10m0s"`, s)
 		}
 		n.injectFault(loadtest.Late, true)
 		n.start()
@@ -283,7 +283,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.wantCounts(9, 1)
 		s := n.status()
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().Open != 0 {
-			t.Fatalf("status = %+v, want the status described in this test's comment", s)
+			t.Fatalf("status = %+v (destination open: %v), want Idle, NextTry at minute 30 and 0 open", s, n.destination.Record().Open)
 		}
 		advanceClock(time.Until(s.NextTry))
 		n.wantCounts(12, 0)

@@ -80,7 +80,7 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		y.wantIDs("docs/1", "docs/2")
 		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
 			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
-			t.Errorf("peer status = %+v; want either connected to B, nothing behind, an acknowledgement and 1 content of 300000 bytes sent (first sync), or disconnected, behind, 2 held tombstones and not overdue (offline sink)", status)
+			t.Errorf("peer status = %+v, want connected to B, no items behind, an acknowledgement and 1 content of 300000 bytes sent", status)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
@@ -289,7 +289,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
 		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
-			t.Errorf("peer status = %+v; want either connected to B, nothing behind, an acknowledgement and 1 content of 300000 bytes sent (first sync), or disconnected, behind, 2 held tombstones and not overdue (offline sink)", status)
+			t.Errorf("peer status = %+v, want disconnected, behind and not overdue, with 2 held tombstones", status)
 		}
 		task.connect(1, 1)
 		hub.wantTombstones(0)

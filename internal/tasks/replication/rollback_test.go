@@ -189,8 +189,9 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 			b.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 			b.put(t, fmt.Sprint("deleted/", i), `{}`)
 			b.do(t, &database.Delete{ID: fmt.Sprint("deleted/", i)})
-			if states := b.set.States(); b.set.Measure() != nil || states[0].Behind.Items > 100 {
-				t.Errorf("lag = %+v, want at most 100 items and no error from Measure", states[0].Behind)
+			must(t, b.set.Measure())
+			if lag := b.set.States()[0].Behind; lag.Items > 100 {
+				t.Errorf("lag = %+v, want at most 100 items", lag)
 			}
 			if i%5 == 0 {
 				g.network.Heal("B")

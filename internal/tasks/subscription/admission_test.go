@@ -101,7 +101,7 @@ func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 		cancel()
 		wantConnects(t, context.Canceled.Error(), canceled)
 		if s := n.hub.Status("orders"); len(s.Workers) != 3 || s.Workers[0].Waiting || !s.Workers[1].Waiting || s.InFlight != 1 {
-			t.Errorf("Status() = %+v; want either 3 workers, of which only the first is accepted, and 1 document in flight (standbys), or the reported Trouble, 1 error and no worker that Drop ends (webhook)", s)
+			t.Errorf("Status() = %+v, want 3 workers, the first accepted and the second waiting, and 1 document in flight", s)
 		}
 		w.Close()
 		wantConnects(t, "accepted", first)
@@ -253,7 +253,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 			w.Release(w.batch.ID)
 		}
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
-			t.Errorf("Status() = %+v; want either 3 workers, of which only the first is accepted, and 1 document in flight (standbys), or the reported Trouble, 1 error and no worker that Drop ends (webhook)", s)
+			t.Errorf(`Status() = %+v, want Trouble "target is down", 1 error and no worker for Drop to end`, s)
 		}
 		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.wantBatch("a b").batch.ID, nil), "not in flight")
 		w.ack("b")

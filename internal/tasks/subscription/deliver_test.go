@@ -45,7 +45,7 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 		_ = wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
 		task.connect(workerOptions{}).wantBatch("e").ack().wantBatch("")
 		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
-			t.Errorf("unexpected result %+v", s)
+			t.Errorf("Status() = %+v, want running with 7 delivered and one worker with 1 delivered", s)
 		}
 	})
 }
@@ -108,7 +108,7 @@ func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 		other.Close()
 		_, err := w.wantBatch("a").ack().Next(t.Context())
 		if closed := wantError[*subscription.ClosedError](t, err, "no documents"); closed.CanReconnect || !closed.NoDocsLeft {
-			t.Errorf("unexpected result %+v", closed)
+			t.Errorf("ClosedError = %+v, want NoDocsLeft true and CanReconnect false", closed)
 		}
 	})
 }
@@ -130,7 +130,7 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		purge := database.PurgeTombstones{BatchMax: 10}
 		purge.Limits.Tombstones = 100
 		if n.db.MustDo(&purge); purge.Out.Tombstones != 1 {
-			t.Fatalf("unexpected result %+v", purge.Out)
+			t.Fatalf("purge result = %+v, want 1 tombstone", purge.Out)
 		}
 		withDeletes.wantBatchAfter(time.Second, "a").ack().wantBatch("")
 	})
@@ -181,7 +181,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if poll(""); len(n.hub.Status("orders").Workers) > 0 {
-			t.Errorf("unexpected result %+v", n.hub.Status("orders"))
+			t.Errorf("Status() after the poll = %+v, want no workers", n.hub.Status("orders"))
 		}
 	})
 }

@@ -124,7 +124,7 @@ func TestImport_WarnsAboutOverwrites(t *testing.T) {
 	r := tg.importWithParams("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
 	wantWarning(t, r, `the first is "X" in line 4`)
 	if r.Outcomes != (transfer.Outcomes{DuplicateCount: 1}) {
-		t.Errorf("report = %+v, want the values given in the test's comment", r.Outcomes)
+		t.Errorf("Outcomes = %+v, want DuplicateCount 1 and all else zero", r.Outcomes)
 	}
 	wantWarning(t, tg.importWithParams("id=k&collection=B", "k,v\ny,2\n"), "another collection")
 	wantWarning(t, tg.importWithParams("source=order_lines-2024.csv", "k,v\ny,2\n"), `@empty (1): set a collection, such as "OrderLines"`)
@@ -168,7 +168,7 @@ func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 	r := dryRunImport("", strings.NewReader(file))
 	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.TotalWritten() != 2 || r.SuggestedID != "Code" ||
 		r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
-		t.Errorf("report = %+v, want the values given in the test's comment", r)
+		t.Errorf(`report = %+v, want a dry run of format lines with 2 problems, 2 written, suggested ID Code, prefix parts/ and "-0000001-" in the first preview`, r)
 	}
 	if r = dryRunImport("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.TotalWritten() != 30 || len(r.Preview) != 20 {
 		t.Errorf("%d documents, %d in the preview; want 30 and 20", r.TotalWritten(), len(r.Preview))

@@ -372,7 +372,7 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	w.readUntil("Confirm 4097")
 	w.send(`{"CommandId":4098,"Command":"watch-doc","Param":"users/x"}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
-		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
+		t.Errorf(`close status = %v, %q, want StatusPolicyViolation and a reason containing "4096 watches"`, status, reason)
 	}
 }
 
@@ -395,7 +395,7 @@ func TestChanges_DisconnectSlowClient(t *testing.T) {
 	n.Put("a", "")
 	fast.wantNotifications("Put a of @empty at A:1")
 	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
-		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
+		t.Errorf(`close status = %v, %q, want StatusTryAgainLater and a reason containing "read again"`, status, reason)
 	}
 	for _, m := range slow.received {
 		if strings.HasPrefix(m, "Put a of") {
@@ -433,7 +433,7 @@ func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	w.runCommand("watch-docs")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
-		t.Errorf("closed with status %v and reason %q, want the status and reason in this test's doc comment", status, reason)
+		t.Errorf(`close status = %v, %q, want StatusGoingAway and a reason containing "closed"`, status, reason)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...).WantError(t, "DatabaseDisabledException", "db1")
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)

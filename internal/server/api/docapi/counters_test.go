@@ -31,15 +31,15 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	byName.WantField(t, "likes", "Counters", 0, "CounterName")
 	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
 	if !strings.Contains(byName.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(byName.Body, `},null,null]}`) {
-		t.Errorf("response = %s, want the counters that this test's doc comment describes", byName.Body)
+		t.Errorf("counters by name = %s, want a counter with CounterValues of node A, then two nulls", byName.Body)
 	}
 	if missing := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); missing.Body != `{"Counters":[]}` {
-		t.Errorf("response = %s, want the counters that this test's doc comment describes", missing.Body)
+		t.Errorf(`counters of a missing document = %s, want {"Counters":[]}`, missing.Body)
 	}
 	// A POST that only reads is not a write, and does not require the document to exist.
 	posted := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
 	if posted.Body != `{"Counters":[null]}` {
-		t.Errorf("response = %s, want the counters that this test's doc comment describes", posted.Body)
+		t.Errorf(`Get operation on a missing document = %s, want {"Counters":[null]}`, posted.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfCounterEntries")
 }
@@ -83,7 +83,7 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 			{"Type":"Increment","CounterName":"X","Delta":3},{"Type":"Delete","CounterName":"gone"},{"Type":"Get","CounterName":"none"}]}}]}`)
 	resp.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
 	if strings.Count(resp.Body, "TotalValue") != 1 || strings.Contains(resp.Body, "null,") || strings.Contains(resp.Body, ",null") {
-		t.Errorf("response = %s, want the counters that this test's doc comment describes", resp.Body)
+		t.Errorf("batch response = %s, want exactly one TotalValue and no null entries", resp.Body)
 	}
 	vector := resp.Get(t, "Results", 1, "DocumentChangeVector")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
@@ -110,6 +110,6 @@ func TestGetDocuments_IncludesCounters(t *testing.T) {
 	}
 	all := n.Want(http.StatusOK, "POST", apitest.DocsPath+"?counter=@all_counters", `{"Ids":["a","b"]}`)
 	if !strings.Contains(all.Body, `"b":[]}`) {
-		t.Errorf("response = %s, want the counters that this test's doc comment describes", all.Body)
+		t.Errorf("included counters = %s, want an empty list for b", all.Body)
 	}
 }

@@ -20,12 +20,12 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if empty := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); empty.Body != "null" {
-		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
+		t.Errorf("initial configuration = %s, want null", empty.Body)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
 	configured := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
 	if index, _ := configured.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("response = %s, want the response that this test's doc comment describes", configured.Body)
+		t.Errorf("configuration response = %s, want a positive RaftCommandIndex", configured.Body)
 	}
 	n.Want(http.StatusOK, "GET", revisionsPath+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
 	var vectors []string
@@ -55,8 +55,8 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	byVector.WantField(t, nil, "Results", 1)
 	byVector.WantField(t, 2.0, "Results", 2, "v")
 	n.Want(http.StatusNotFound, "GET", revisionsPath+"?changeVector=invalid", "")
-	for _, byVector := range []string{"?id=users/1", "?changeVector=" + percentEncodeAll(vectors[3])} {
-		if resp := n.Want(http.StatusNotImplemented, "GET", revisionsPath+byVector+"&include=Company", ""); !strings.Contains(resp.Body, "include with revisions") {
+	for _, query := range []string{"?id=users/1", "?changeVector=" + percentEncodeAll(vectors[3])} {
+		if resp := n.Want(http.StatusNotImplemented, "GET", revisionsPath+query+"&include=Company", ""); !strings.Contains(resp.Body, "include with revisions") {
 			t.Errorf("response = %s, want an error about include with revisions", resp.Body)
 		}
 	}
@@ -79,7 +79,7 @@ func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	atDate.WantField(t, 1.0, "Results", 0, "v")
 	empty := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
 	if empty.Body != `{"Results":[]}` {
-		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
+		t.Errorf(`revisions before 2001 = %s, want {"Results":[]}`, empty.Body)
 	}
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
 	bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?pageSize=5", "")
@@ -164,7 +164,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	resp.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
 	resp.WantField(t, "a", "RevisionIncludes", 0, "Id")
 	if list, _ := resp.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
-		t.Errorf("response = %s, want the response that this test's doc comment describes", resp.Body)
+		t.Errorf("response = %s, want 1 entry in RevisionIncludes", resp.Body)
 	}
 	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", resp.Header.Get("ETag"))
 	const later = "2100-01-01T00:00:00.0000000Z"
@@ -172,7 +172,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	dated.WantField(t, later, "RevisionIncludes", 0, "Before")
 	dated.WantField(t, 2.0, "RevisionIncludes", 0, "Revision", "v")
 	if empty := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(empty.Body, `"RevisionIncludes":[]}`) {
-		t.Errorf("response = %s, want the response that this test's doc comment describes", empty.Body)
+		t.Errorf("response for revisionsBefore 2001 = %s, want it to end with an empty RevisionIncludes", empty.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
 }

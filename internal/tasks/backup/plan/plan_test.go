@@ -34,7 +34,7 @@ func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	earlierPhrase := "earlier restore point is transaction 3 of timeline " + h.timeline.Name() + " at 2026-12-01T00:00:06Z"
 	wantFindError(t, h, plan.Request{}, "the newest transaction, 7, cannot be restored", earlierPhrase)
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || !gaps[0].Open {
-		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
+		t.Errorf("Gaps = %+v, want one open gap", gaps)
 	}
 	h.addBackup(archive.Snapshot, false, 0)
 	wantFindError(t, h, plan.Request{Tx: 6}, earlierPhrase, "later restore point is transaction 7")
@@ -42,7 +42,7 @@ func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	wantFindError(t, h, plan.Request{Time: h.now.Add(time.Hour)}, "the backups end before", "earlier restore point is transaction 7")
 	wantFindError(t, h, plan.Request{Time: h.now, Tx: 3}, "only one of them")
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || gaps[0].Open || gaps[0].From.Time != h.logPoint(3).Time || gaps[0].To.Time != h.logPoint(7).Time {
-		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
+		t.Errorf("Gaps = %+v, want one closed gap from the time of transaction 3 to that of transaction 7", gaps)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestFind_RequiresOneDatabase(t *testing.T) {
 	wantFindError(t, h, plan.Request{Database: "shoq"}, `no backup with database "shoq"`)
 	for _, request := range []plan.Request{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
 		if p, err := plan.Find(&h.Catalog, request); err != nil || p.Last().ID != first.ID {
-			t.Errorf("Find(%+v) returned error %v or another backup, want the first backup", request, err)
+			t.Errorf("Find(%+v) = %+v, %v, want a plan that ends with backup %v", request, p, err, first.ID)
 		}
 	}
 	h.corruptManifest(second)
