@@ -12,7 +12,8 @@ import (
 )
 
 // The schedule is due only on February 29, so that the only backups are the full one and the
-// incremental one that the test starts. The restored database must have the documents of both.
+// incremental one that the test starts. The test stores one document before each backup, and the
+// restored database must have both.
 func TestBackups_ScheduleAndRestore(t *testing.T) {
 	ctx, node := t.Context(), rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
@@ -36,7 +37,7 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	}
 	must(t, store.Backups().Delete(ctx, id))
 	if _, err := store.Backups().Run(ctx, id, true); err == nil {
-		t.Error("Run succeeded for a deleted schedule")
+		t.Error("Run succeeded for a deleted schedule, want an error")
 	}
 
 	if _, err := store.Restore(ctx, client.Restore{From: client.Backup{Folder: target.Folder}, Database: "copy"}); err == nil || !strings.Contains(err.Error(), "key") {

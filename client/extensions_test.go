@@ -203,28 +203,30 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 			t.Errorf("SaveChanges after %s = %v, want nil", description, err)
 		}
 	}
-	likes, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
-	checkSaveAfter("a new counter", func() error { return likes.Increment("likes", 1) })
-	checkSaveAfter("an increment", func() error { return likes.Increment("likes", 1) })
+	counters, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
+	checkSaveAfter("a new counter", func() error { return counters.Increment("likes", 1) })
+	checkSaveAfter("an increment", func() error { return counters.Increment("likes", 1) })
 	checkSaveAfter("a new series, and counters around it", func() error {
-		return errors.Join(likes.Increment("views", 1), rates.Append(now, 60), likes.Delete("likes"))
+		return errors.Join(counters.Increment("views", 1), rates.Append(now, 60), counters.Delete("likes"))
 	})
 	checkSaveAfter("deleting a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
 	checkSaveAfter("IncrementNow", func() error {
-		_, err := likes.IncrementNow(t.Context(), "new", 3)
+		_, err := counters.IncrementNow(t.Context(), "new", 3)
 		return err
 	})
 
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
-	must(t, likes.Increment("newer", 1))
+	must(t, counters.Increment("newer", 1))
 	must(t, s.SaveChanges(t.Context()))
 	u.Age++
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
-// A patch runs on the server, and the tracked value is updated with its result. The script "throw
-// 1" shows that the script does not run for a missing document: users/2 is created by the IfMissing
-// script, and users/3 is skipped.
+// A patch runs on the server, after the session's own changes to the document (here, Company) have
+// been stored. The Go value that the session tracks is then updated with the result. The script
+// "throw 1" shows that the script does not run for a missing document: users/2 is created by the
+// IfMissing script, and users/3 is skipped. The last part tests PatchNow, which does not wait for
+// SaveChanges.
 func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
@@ -258,11 +260,15 @@ func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	wantEqual(t, p, client.Patched[user]{Status: client.NothingToPatch})
 }
 
-// pulse is the value type of a client.Point: its fields name the two values of an entry.
+// pulse is the value type of a client.Point: its fields name the two values of a time series entry.
 type pulse struct{ Rate, Effort float64 }
 
-// Entries in a range are returned in chronological order, and queued commands are applied in the
-// order of the calls.
+// Entries in a time range are returned in chronological order, and queued commands are applied in
+// the order of the calls. In an incremental series, whose name starts with "INC:", increments for
+// the same time add up.
+//
+// The last part writes and reads entries as structs (client.Point). The type user cannot be used
+// for that, because its fields are not all of type float64.
 func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -274,8 +280,8 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	}
 	must(t, rates.Delete(at(3), time.Time{}))
 	must(t, rates.AppendEntries(client.Entry{At: at(9), Values: []float64{99}, Tag: "watches/1"}))
-	total := s.TimeSeries("users/1", "INC:Steps")
-	must(t, errors.Join(total.Increment(at(0), 2), total.Increment(at(0), 3)))
+	incremental := s.TimeSeries("users/1", "INC:Steps")
+	must(t, errors.Join(incremental.Increment(at(0), 2), incremental.Increment(at(0), 3)))
 	must(t, s.SaveChanges(t.Context()))
 
 	readRange := func(ts client.TimeSeries, from, to time.Time) []client.Entry {
@@ -290,8 +296,8 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 		{At: at(9), Values: []float64{99}, Tag: "watches/1"},
 	})
 	wantEqual(t, len(readRange(rates, time.Time{}, at(1))), 2)
-	if sum := readRange(total, time.Time{}, time.Time{}); len(sum) != 1 || !slices.Equal(sum[0].Values, []float64{5}) {
-		t.Errorf("incremental series = %v, want one entry with the value 5", sum)
+	if entries := readRange(incremental, time.Time{}, time.Time{}); len(entries) != 1 || !slices.Equal(entries[0].Values, []float64{5}) {
+		t.Errorf("incremental series = %v, want one entry with the value 5", entries)
 	}
 	wantEqual(t, len(readRange(s.TimeSeries("users/1", "none"), at(0), at(1))), 0)
 
@@ -307,6 +313,10 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 }
 
 // Revisions are kept according to the configuration, or on request with KeepRevision.
+//
+// Both documents are created before revisions are configured. The test therefore accepts the
+// revisions of users/1 with or without its first version, which has Age 0. users/2 is not changed
+// again, so its only revision is the requested one.
 func TestRevisions_KeptByPolicyOrOnRequest(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Eve"}})
@@ -351,7 +361,7 @@ func TestRevisions_KeptByPolicyOrOnRequest(t *testing.T) {
 	_, ok, err = client.RevisionAt[user](t.Context(), s, "A:999999-AAAAAAAAAAAAAAAAAAAAAA")
 	must(t, err)
 	wantEqual(t, ok, false)
-	kept, err := client.All(client.Revisions[user](t.Context(), s, "users/2"))
+	requestedRevisions, err := client.All(client.Revisions[user](t.Context(), s, "users/2"))
 	must(t, err)
-	wantEqual(t, len(kept), 1)
+	wantEqual(t, len(requestedRevisions), 1)
 }

@@ -21,7 +21,8 @@ import (
 )
 
 // interceptor is an http.RoundTripper that presents one secured node as the two nodes a and b, and
-// lets a test intercept the requests.
+// lets a test intercept the requests. It responds to topology requests itself, and forwards all
+// other requests to the real node, whatever host they name.
 type interceptor struct {
 	node      *nodetest.Node
 	transport *http.Transport
@@ -108,15 +109,15 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 	return store, func(d time.Duration) { offset.Add(int64(d)) }
 }
 
-// runUnderLoad calls step five times during concurrent reads and writes, none of which may fail.
+// runUnderLoad calls action five times during concurrent reads and writes, none of which may fail.
 // After each call, it waits for 20 requests to complete.
-func runUnderLoad(t *testing.T, store *client.Store, step func()) {
+func runUnderLoad(t *testing.T, store *client.Store, action func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	defer stop()
-	progress := make(chan struct{})
+	requestDone := make(chan struct{})
 	for i := range 8 {
 		workers.Go(func() {
 			for ctx.Err() == nil {
@@ -124,16 +125,16 @@ func runUnderLoad(t *testing.T, store *client.Store, step func()) {
 					t.Errorf("a request failed: %v", err)
 				}
 				select {
-				case progress <- struct{}{}:
+				case requestDone <- struct{}{}:
 				default:
 				}
 			}
 		})
 	}
 	for range 5 {
-		step()
+		action()
 		for range 20 {
-			<-progress
+			<-requestDone
 		}
 	}
 }
@@ -202,6 +203,8 @@ func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // t
 	proxy.wantRequests(t, "a /login, a /docs") // the renewal failed, but the old token is still valid
 }
 
+// testKeyRejectedToken checks that the store logs in again and repeats a request whose token the
+// node has rejected, but not a request that fails for lack of permission.
 func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	store, _ := proxy.openWithClock(t)
 	proxy.wantRequests(t, "*")
@@ -219,6 +222,9 @@ func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper /
 	proxy.wantRequests(t, "a /docs") // a new token would not help
 }
 
+// testKeyRenewal makes the token due for renewal five times while requests are running, and no
+// request may fail. The count of logins includes the initial one, so 2 to 6 means that the token
+// was renewed, and that concurrent requests did not each log in.
 func testKeyRenewal(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := proxy.openWithClock(t)
 	runUnderLoad(t, store, func() { advanceClock(21 * time.Minute) })
@@ -246,7 +252,10 @@ func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		revokeOld()
 		revokeOld = switchToNewKey()
 	})
-	// replace and revoke the key while a request is in flight
+	// Replace and revoke the key while a write is in flight, and then while a login is. The
+	// interceptor does both: switchToNewKey returns the function that revokes the previous key. The
+	// call of switchToNewKey before each write leaves the store without a token, so that it must
+	// log in.
 	for _, path := range []string{"/bulk_docs", "/login"} {
 		proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
@@ -274,8 +283,8 @@ func testKeyFailover(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		}
 		return nil, nil
 	})
-	// Node a fails during the login. The write has no write ID, but may fail over because it was
-	// never sent.
+	// Node a fails during the login. The write has no ID by which a node could recognize a retry
+	// (see writeID), but it may fail over because it was never sent.
 	must(t, overwriteUser(t.Context(), store))
 	if log := func() string { proxy.mu.Lock(); defer proxy.mu.Unlock(); return fmt.Sprint(proxy.log) }(); !strings.Contains(log, "b /bulk_docs") {
 		t.Errorf("requests = %s, want the write to fail over to b", log)
@@ -302,7 +311,7 @@ func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // th
 		t.Errorf("Open on an impostor = %v, want an error that the server is unverified", err)
 	}
 	if strings.Contains(proxy.wire.String(), "Bearer") || strings.Contains(proxy.wire.String(), "/topology") {
-		t.Error("a relay or an impostor received a request")
+		t.Error("a relay or an impostor received a token or a topology request, want only login requests")
 	}
 }
 

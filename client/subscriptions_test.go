@@ -48,6 +48,12 @@ func wantItems[T any](t *testing.T, items []*client.Item[T], want ...string) {
 	}
 }
 
+// The test creates, updates, disables and deletes subscriptions, and checks which documents they
+// deliver after each change. The name of the first subscription has characters that need escaping
+// in a URL.
+//
+// The last part previews a query with TrySubscription. The preview examines all four members, and
+// lists ann, which matches, and bo, for which the query throws an error.
 func TestSubscriptions_Lifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
@@ -105,10 +111,13 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 	})
 }
 
-// Each worker has the name of its strategy as its ID. The TakeOver worker ends the first worker.
-// After the query is updated, the TakeOver worker and the standby must both still be running, and
-// the status must show both of them and one delivered document. Dropping a worker ends that worker,
-// and deleting the subscription ends the standby.
+// Each worker has the name of its strategy as its ID. The OpenIfFree worker comes first, and causes
+// the Concurrent worker to be rejected. The TakeOver worker then replaces it, and the WaitForFree
+// worker waits as a standby.
+//
+// After the query is updated, the TakeOver worker and the standby must both still be running. The
+// status must show owner A, both workers and one delivered document. Dropping a worker ends that
+// worker, and deleting the subscription ends the standby.
 func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
@@ -134,7 +143,7 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 		<-time.After(time.Second)
 		status, err := subs.Status(ctx, name)
 		if err != nil || status.Name != name || status.Owner != "A" || status.Delivered != 1 || len(status.Workers) != 2 || len(second)+len(standby) > 0 {
-			t.Fatalf("subscription reports %+v, %v, want it to reflect the preceding deliveries", status, err)
+			t.Fatalf("status = %+v, %v with %d second and %d standby deliveries, want name %q, owner A, 1 delivered, 2 workers and no such deliveries", status, err, len(second), len(standby), name)
 		}
 		must(t, subs.Drop(ctx, name, "TakeOver"))
 		wantAs[*client.SubscriptionClosedError](t, <-second)
@@ -144,10 +153,12 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	})
 }
 
-// The handler takes 10 seconds, twice the visibility timeout, so it extends each batch. It fails
-// members/bo with a delay of 20 seconds, so the second attempt comes after 30 seconds and, with
-// Retries set to 2, leaves a dead letter. Each delivery is recorded as the ID, the number of the
-// attempt, and the time since the start.
+// The handler takes 10 seconds, twice the visibility timeout, so it calls Batch.Extend to prolong
+// that timeout. It fails members/bo with a delay of 20 seconds, which starts when the handler
+// returns, so the second attempt comes after 30 seconds. With Retries set to 2, that attempt is the
+// last: members/bo must then be the only dead letter, with the error "no stock" and 2 attempts.
+//
+// Each delivery is recorded as the ID, the number of the attempt, and the time since the start.
 func TestConsume_FailsItemsAndExtends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := rookerytest.New(t)
@@ -174,7 +185,7 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 		}
 		dead, total, err := subs.DeadLetters(t.Context(), name, client.DeadLetterQuery{})
 		if err != nil || total != 1 || dead[0].ID != "members/bo" || dead[0].Error != "no stock" || dead[0].Tries != 2 {
-			t.Errorf("subscription reports %+v, %v, want it to reflect the preceding deliveries", dead, err)
+			t.Errorf(`dead letters = %+v, %v (total %d), want only members/bo with error "no stock" after 2 tries`, dead, err, total)
 		}
 		for _, want := range []int64{1, 0} {
 			if n, err := subs.Discard(t.Context(), name, "members/bo"); n != want || err != nil {
@@ -213,12 +224,12 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 			}
 			s, err := b.Session()
 			must(t, err)
-			name, _, err1 := client.Load[member](ctx, s, "names/ann")
+			includedDoc, _, err1 := client.Load[member](ctx, s, "names/ann")
 			counters, err2 := b.Counters(ann.ID)
 			pulse, err3 := b.TimeSeries(ann.ID, "pulse")
 			must(t, errors.Join(err1, err2, err3))
-			if name.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
-				t.Errorf("includes = %v, %v and %v after %d requests, want Anna, 3 likes and pulse 72 after 0", name, counters, pulse, s.Requests())
+			if includedDoc.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
+				t.Errorf("includes = %v, %v and %v after %d requests, want Anna, 3 likes and pulse 72 after 0", includedDoc, counters, pulse, s.Requests())
 			}
 			must(t, errors.Join(s.Delete(b.Items[0].Doc), s.SaveChanges(ctx)))
 		}), "members/ann", "members/ann")

@@ -14,7 +14,9 @@ import (
 //go:embed debian
 var maintainerScripts embed.FS
 
-const settingsFile = "etc/rookery/rookery.env"
+// environmentFilePath is where the package installs environmentFile, which has the server's
+// settings.
+const environmentFilePath = "etc/rookery/rookery.env"
 
 var debianArchitectures = map[string]string{"amd64": "amd64", "arm64": "arm64", "386": "i386", "arm": "armhf"}
 
@@ -67,13 +69,13 @@ func debianPackage(b build) (file, error) {
 		installedKiB += (len(f.data) + 1023) / 1024
 	}
 	slices.Sort(sums)
-	// Only root may read the settings file, because an operator may add a join token or a password
-	// to it.
-	files = append(files, file{settingsFile, 0o600, environmentFile})
+	// Only root may read the environment file, because an operator may add a join token or a
+	// password to it.
+	files = append(files, file{environmentFilePath, 0o600, environmentFile})
 
 	controlFiles := []file{
 		{"control", 0o644, fmt.Appendf(nil, controlTemplate, version, arch, b.maintainer, installedKiB)},
-		{"conffiles", 0o644, []byte("/" + settingsFile + "\n")},
+		{"conffiles", 0o644, []byte("/" + environmentFilePath + "\n")},
 		{"md5sums", 0o644, []byte(strings.Join(sums, ""))},
 	}
 	for _, name := range []string{"postinst", "prerm", "postrm"} {

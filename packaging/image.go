@@ -25,7 +25,9 @@ type object = map[string]any
 var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][a-z0-9._/-]*):(\w[\w.-]{0,127})$`)
 
 // imageArchive builds an OCI image layout (image-spec 1.1), plus the manifest.json that older
-// versions of Docker read.
+// versions of Docker read. The layout has three blobs, in this order: the layer, the configuration
+// and the manifest. Each is stored under its digest, and referred to by a descriptor, which addBlob
+// returns.
 func imageArchive(b build) (file, error) {
 	nameParts := imageName.FindStringSubmatch(b.image)
 	if nameParts == nil {
@@ -43,18 +45,18 @@ func imageArchive(b build) (file, error) {
 	layer := addBlob("layer.v1.tar+gzip", gzipBytes(layerTar, gzip.DefaultCompression))
 	config := addBlob("config.v1+json", mustMarshal(b.imageConfig(digest(layerTar))))
 	dockerManifest := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
-	manifest := addBlob("manifest.v1+json", mustMarshal(object{
+	manifestDescriptor := addBlob("manifest.v1+json", mustMarshal(object{
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
 	}))
-	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
-	manifest["annotations"] = object{
+	manifestDescriptor["platform"] = object{"os": b.os, "architecture": b.arch}
+	manifestDescriptor["annotations"] = object{
 		"io.containerd.image.name": fullName(nameParts[1], nameParts[2]) + ":" + nameParts[3], "org.opencontainers.image.ref.name": nameParts[3],
 	}
 	files = append(files,
 		file{"oci-layout", 0o644, mustMarshal(object{"imageLayoutVersion": "1.0.0"})},
 		file{
 			"index.json", 0o644, mustMarshal(object{
-				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest},
+				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifestDescriptor},
 			}),
 		},
 		file{"manifest.json", 0o644, mustMarshal([]object{dockerManifest})},
@@ -133,8 +135,8 @@ func (b build) rootFileSystem() ([]byte, error) {
 func rootCertificates() []byte {
 	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
 	for root := range bundle.Roots() {
-		// omit roots with a constraint, such as distrust after a date, because PEM cannot express
-		// it
+		// Omit the roots that have a constraint, such as distrust after a date, because PEM cannot
+		// express constraints.
 		if root.Constraint == nil {
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}

@@ -16,17 +16,20 @@ import (
 // map. The engine cannot recover, and wraps around at the end of its file.
 type limitEngine struct {
 	journal *os.File
-	off     int64
-	buffer  []byte // aligned to directIOBlockBytes
+	// position in the file of the next write
+	offset int64
+	buffer []byte // aligned to directIOBlockBytes
 
 	mu   sync.RWMutex // guards rows
 	rows map[string][]byte
 }
 
 const (
+	// alignment that direct I/O requires of buffers, file offsets and write sizes
 	directIOBlockBytes = 4096
 	journalFileBytes   = 512 << 20
-	writeBufferBytes   = 4 << 20
+	// maximum size of one write to the journal
+	writeBufferBytes = 4 << 20
 )
 
 func openLimit(dir string) (workload.Engine, error) {
@@ -50,13 +53,13 @@ func (e *limitEngine) Commit(rows []workload.Row) error {
 	if size > writeBufferBytes {
 		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, writeBufferBytes)
 	}
-	if e.off+int64(size) > journalFileBytes {
-		e.off = 0
+	if e.offset+int64(size) > journalFileBytes {
+		e.offset = 0
 	}
-	if _, err := e.journal.WriteAt(e.buffer[:size], e.off); err != nil {
+	if _, err := e.journal.WriteAt(e.buffer[:size], e.offset); err != nil {
 		return err
 	}
-	e.off += int64(size)
+	e.offset += int64(size)
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -84,7 +87,7 @@ func (e *limitEngine) Scan(each func(key, value []byte)) error {
 	return nil
 }
 
-// Settle does nothing, because the engine never flushes.
+// Settle does nothing, because the engine has no data file to which it could flush its journal.
 func (e *limitEngine) Settle() error { return nil }
 
 func (e *limitEngine) Close() error { return e.journal.Close() }

@@ -15,10 +15,12 @@ func smallOrder(dst []byte, order uint64) []byte {
 	return append(appendID(append(dst, `{"Freight":1,"id":"`...), order), `"}`...)
 }
 
-// PostgreSQL meets the assumptions of the workloads, and reports its memory and disk usage.
+// Orders that each write method has stored can be read after a crash, and the server reports its
+// memory and disk usage. The test stores copyRows+16 = 10016 orders, each with a freight of 1, and
+// then adds 1 to the freight of two of them.
 func TestPostgres_StoresAndFinds(t *testing.T) {
 	if testing.Short() {
-		t.Skip("creates a PostgreSQL cluster")
+		t.Skip("starts a PostgreSQL server")
 	}
 	dir, err := os.MkdirTemp("", "postgres-") // the parent of t.TempDir is not accessible to the user postgres
 	if err != nil {
@@ -87,7 +89,7 @@ func TestOnlyFlag_SelectsSupportedWorkloads(t *testing.T) {
 	check("get/1,put/1")
 	check("put/1", workload.HTTPPut1, workload.HTTPBulk1)
 	check("", workload.HTTPBulk1)
-	if workloads := baselineWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
-		t.Error("baselineWorkloads() includes conditional reads, which the baseline servers do not support")
+	if workloads := durableServerWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
+		t.Error("durableServerWorkloads() includes conditional reads, which the bare HTTP server does not support")
 	}
 }

@@ -54,7 +54,7 @@ func copyFile(from, to string) error {
 
 // measureClientLatency measures the latency of clients in four phases: without a backup, during a
 // snapshot, without a backup again, and during log shipping. A warm-up, whose latencies are
-// discarded, comes first. The last step checks that log shipping kept up with the clients.
+// discarded, comes first. At the end, it checks that log shipping kept up with the clients.
 func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 	clients, duration := &steadyClients{orderCount: r.count}, r.config.duration()
 	for range steadyConns {
@@ -73,7 +73,7 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 		defer func() { snapshotTime = time.Since(began) }()
 		return db.backup("Snapshot", filepath.Join(r.dir, "busy"))
 	}
-	for _, step := range []func() error{
+	for _, action := range []func() error{
 		func() error { return clients.generateLoad(duration, &latencies{}) },
 		func() error { return clients.generateLoad(2*duration, &before) },
 		func() error { return clients.runDuring(snapshot, &during) },
@@ -82,7 +82,7 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 		func() error { syncDisks(); return clients.generateLoad(4*duration, &shipping) },
 		func() error { return db.awaitShipped(time.Now().Add(-duration)) },
 	} {
-		if err := step(); err != nil {
+		if err := action(); err != nil {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}

@@ -54,6 +54,8 @@ func (d *memoryDatabase) EnableRevisions() error { return nil }
 
 func (d *memoryDatabase) WaitForIndexes() error { return nil }
 
+// memoryConn is a connection to a memoryDatabase. Its reads and patches only check that the orders
+// exist (see Patch), and its other writes only record new order numbers (see Load).
 type memoryConn struct {
 	db    *memoryDatabase
 	known map[uint64]bool
@@ -181,7 +183,7 @@ func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 		t.Errorf("ran %d steps, want all 200 that were due", got)
 	}
 	if got := times.percentile(75); got < stall/5 {
-		t.Errorf("latency of the fastest 75 %% of the steps is at most %v; want a 75th percentile of at least 20ms, because the stall delays more than a quarter of the steps", got)
+		t.Errorf("latency of the fastest 75 %% of the steps reaches %v, want at least 20ms, because the stall delays more than a quarter of the steps", got)
 	}
 	if got := times.percentile(100); got < stall {
 		t.Errorf("maximum latency = %v, want at least %v", got, stall)
@@ -201,15 +203,15 @@ func TestClient_StreamsChunkedBody(t *testing.T) {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 	})
-	check := func(path, want string) {
+	check := func(path, wantErr string) {
 		t.Helper()
 		n := 0
 		err := c.stream("POST", path, func(dst []byte) ([]byte, bool) {
 			n++
 			return append(dst, []string{"[1", ",2]"}[n-1]...), n < 2
 		})
-		if (err == nil) != (want == "") || err != nil && err.Error() != want {
-			t.Errorf("stream(%s) error = %v, want %q", path, err, want)
+		if (err == nil) != (wantErr == "") || err != nil && err.Error() != wantErr {
+			t.Errorf("stream(%s) error = %v, want %q", path, err, wantErr)
 		}
 	}
 	check("/good", "")

@@ -19,18 +19,20 @@ const (
 type steadyClients struct {
 	conns      []Conn
 	orderCount uint64
-	steps      atomic.Uint64
+	// number of requests so far, over all connections
+	requestCount atomic.Uint64
 
 	onlyPuts bool
 }
 
-// generateLoad sends requests for the given duration, and adds their latencies to times.
+// generateLoad sends requests for the given duration, and adds their latencies to times. A put is
+// sent as a Conn.Batch of one order, because Conn.Put is only for new orders.
 func (c *steadyClients) generateLoad(duration time.Duration, times *latencies) error {
 	measured, err := runOpenLoop(duration, steadyRequestRate, len(c.conns), func(g int) func() error {
 		return func() error {
-			step := c.steps.Add(1)
-			order := mix(step)%c.orderCount + 1
-			if !c.onlyPuts && step%steadyPutEvery != 0 {
+			requestNumber := c.requestCount.Add(1)
+			order := mix(requestNumber)%c.orderCount + 1
+			if !c.onlyPuts && requestNumber%steadyPutEvery != 0 {
 				return c.conns[g].Get(order)
 			}
 			return c.conns[g].Batch(order, 1)

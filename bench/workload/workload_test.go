@@ -62,7 +62,7 @@ func TestDocuments_AreValidJSONOfRequestedSize(t *testing.T) {
 		for i := range uint64(templateCount) {
 			text := d.appendTo(nil, i*3)
 			if len(text) != size || !json.Valid(text) {
-				t.Fatalf("document of %d bytes: got %d bytes: %s", size, len(text), text)
+				t.Fatalf("want valid JSON of %d bytes, got %d bytes: %s", size, len(text), text)
 			}
 			if !isDocument(text, i*3) || isDocument(text, i*3+1) {
 				t.Fatalf("document %d does not contain its number: %s", i*3, text)
@@ -82,8 +82,9 @@ func TestAppendKey_IsUnique(t *testing.T) {
 	}
 }
 
-// pipelinedEngine is a memoryEngine with pipelined commits. It takes a few rows at a time, so that
-// puts can arrive while a commit waits.
+// pipelinedEngine is a memoryEngine with pipelined commits. A commit takes pending puts, three at a
+// time, until none are left and the previous commit is durable. It thus also takes puts that arrive
+// while it waits for the previous commit.
 type pipelinedEngine struct {
 	*memoryEngine
 	prevDurable *atomic.Bool // whether the previous commit is durable

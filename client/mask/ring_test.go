@@ -182,6 +182,8 @@ func TestRing_MasksWithNewestKeyAndUnmasksWithAny(t *testing.T) {
 	}
 }
 
+// A ring has 1 to 64 keys with different versions, whose secrets have the full length and are not
+// all zeros. An ID has 1 to 512 bytes.
 func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	short := mask.Key{Version: 1, Secret: make([]byte, 32)}
 	zeros := mask.Key{Version: 1, Secret: make([]byte, mask.SecretBytes)}
@@ -213,7 +215,7 @@ func FuzzUnmask(f *testing.F) {
 			return
 		}
 		if version != 2 || mustMask(t, r, id) != text {
-			t.Errorf("%q was accepted as %q of key %d", text, id, version)
+			t.Errorf("Unmask(%q) = %q with key version %d, want an error unless Mask returns that string for the ID, with version 2", text, id, version)
 		}
 	})
 }

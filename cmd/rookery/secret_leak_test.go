@@ -120,7 +120,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.t.Helper()
 	response, err := cli.Call(ctx, method, s.URL+path, body)
 	if (err == nil) != wantSuccess {
-		s.t.Errorf("%s %s: error = %v, which contradicts wantSuccess", method, path, err)
+		s.t.Errorf("%s %s: error = %v, want nil for a valid request and an error for an invalid one", method, path, err)
 	}
 	s.assertNoCanary("the response to "+method+" "+path, response)
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
@@ -172,16 +172,16 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 
 	pfx, err := nodetest.ForeignCertificate(t, time.Now()).PFX(canary)
 	clitest.Must(t, err)
-	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
-	fixture.request(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
-	fixture.request(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
+	bodyUpToPassword := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
+	fixture.request(ctx, true, "PUT", "/admin/certificates", bodyUpToPassword+`"}`)
+	fixture.request(ctx, false, "PUT", "/admin/certificates", bodyUpToPassword+`-wrong"}`)
 	fixture.request(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
 	if !testing.Short() {
 		fixture.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
 	}
 
-	// Search the response of every GET route that needs no further parameters. These routes include
-	// settings, logs, exports and debug packages.
+	// Call every GET route, and search its response or, if the route needs further parameters, its
+	// error. These routes include settings, logs, exports and debug packages.
 	var routeList struct {
 		Routes []struct{ Method, Path string }
 	}

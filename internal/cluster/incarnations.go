@@ -45,7 +45,7 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 			"remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
-	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.newTicket()))
+	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.randomNonzero()))
 	err := c.store.Save(raftstore.Batch{Identity: &id, InTx: func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }})
 	if storage.IsDiskFull(err) {
 		c.options.Logger.Warn("failed to record this start of the node, because the disk is full", "err", err)
@@ -84,9 +84,10 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 		return nil
 	case ok && !descendsFrom(from, last):
 		// From cluster version state.DurabilityVersion on, the replicas on a copy write under new
-		// IDs in change vectors (a new replica epoch, ADR 0106), so the copy may still send those
-		// writes to the other nodes. That is not allowed while the original is connected, because
-		// the two would share one replication position.
+		// IDs in change vectors (a new replica epoch, ADR 0106). The copy may therefore still send
+		// those writes to the other nodes, which MayHandOver allows; the field has nothing to do
+		// with leadership. The copy must not send them while the original node is connected,
+		// because the two would share one replication position.
 		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused

@@ -78,7 +78,7 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 				err = errors.Join(&raft.NoLeaderError{}, err)
 			}
 		}
-		if !isNoLeader(err) || c.awaitLeaderChange(ctx) != nil {
+		if !isNoLeader(err) || c.waitBeforeRetry(ctx) != nil {
 			if err == nil {
 				err = c.WaitIndex(ctx, result.Index)
 			}
@@ -148,7 +148,7 @@ func (c *Cluster) changeMembersAsLeader(ctx context.Context, change MemberChange
 type nodeChange struct {
 	kind  raft.ChangeType
 	tag   string
-	force bool // skip the quorum check
+	force bool // make the change without a quorumCheck
 }
 
 // changeExistingMember changes the role of a member, or removes the member.
@@ -162,7 +162,7 @@ func (c *Cluster) changeExistingMember(ctx context.Context, p Proposal, change n
 	if !change.force {
 		quorum = c.newQuorumCheck(kind, tag)
 	}
-	if kind == raft.Remove && c.leadership.Load().Leader == node.ID() && c.State().Voters() > 1 {
+	if kind == raft.Remove && c.leadership.Load().Leader == node.ID() && c.State().VoterCount() > 1 {
 		if err := quorum.wait(ctx); err != nil {
 			return MemberResult{}, err
 		}
@@ -245,8 +245,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		propose := func() {
 			// Another change may have been applied since the wait, so check again. On the Raft
 			// loop, nothing can be applied between the check and the proposal. This prevents two
-			// changes that are each safe alone, but not together, from both passing. A failed check
-			// is reported as a pending change, so that the enclosing loop starts over.
+			// changes that are each safe alone, but not together, from both passing. If the check
+			// fails, the proposal fails with a *raft.ConfChangePendingError, so that the enclosing
+			// for loop starts over.
 			if change.quorum.check() == nil {
 				c.log.ProposeConfChange(proposal, change.kind, change.id)
 			} else if proposal.Claim() {
@@ -258,7 +259,7 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		}
 		result, err := c.awaitResult(ctx, p, pending)
 		err = cmp.Or(err, result.Err)
-		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.awaitLeaderChange(ctx) != nil {
+		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.waitBeforeRetry(ctx) != nil {
 			return result, err
 		}
 	}
@@ -291,7 +292,7 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	if err := c.checkRebuilt(newNode, peer); err != nil {
 		return MemberResult{}, err
 	}
-	raftID := c.newTicket()
+	raftID := c.randomNonzero()
 	if mutation.Is(mutation.ReuseID) {
 		raftID = 1000 + uint64(newNode.Address[0])
 	}
@@ -394,8 +395,8 @@ func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
 	return c.sendJoinRequest(ctx, n, req)
 }
 
-// sendJoinRequest sends req to the joinService of n. It fails if another instance now listens at
-// the address of n.
+// sendJoinRequest sends req to the joinService of n. It fails if a node with a different instance
+// ID now listens at the address of n.
 func (c *Cluster) sendJoinRequest(ctx context.Context, n state.Node, req joinRequest) error {
 	conn, err := c.endpoint.DialAddress(ctx, n.Address, joinService)
 	if err != nil { // the node may have announced a newer address
@@ -441,7 +442,8 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 		if st.Index > 0 {
 			return true, &JoinError{Reason: "it is in the cluster as node " + identity.Tag}
 		}
-		// This node was added before, and was removed again before it received any of the log.
+		// This node was added before, and was removed again before it received any of the log. It
+		// may therefore join under the new Raft ID.
 	case isMember:
 		return true, nil
 	case sameCluster && order == state.RecoveriesBehind:
@@ -475,7 +477,7 @@ func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	previous := c.identity.Load()
 	// Use a new Raft ID, so that messages in flight to the old ID are dropped.
-	batch := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
+	batch := c.bootstrapBatch("A", c.randomNonzero(), c.options.NodeURL)
 	if batch.Identity != nil {
 		batch.Identity.Instance, batch.Identity.Starts, batch.Identity.Runs = previous.Instance, previous.Starts, previous.Runs
 	}
@@ -507,7 +509,7 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 		if err != nil || !<-hasTarget {
 			return err
 		}
-		if err := c.awaitLeaderChange(ctx); err != nil {
+		if err := c.waitBeforeRetry(ctx); err != nil {
 			return err
 		}
 	}

@@ -46,8 +46,8 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 		}
 		joins.Wait()
 		tc.wantConverged()
-		if current := tc.nodes[8].State(); len(current.Nodes) != 9 || current.Voters() != 7 {
-			t.Errorf("%d of %d nodes vote, want 7 of 9", current.Voters(), len(current.Nodes))
+		if current := tc.nodes[8].State(); len(current.Nodes) != 9 || current.VoterCount() != 7 {
+			t.Errorf("%d of %d nodes vote, want 7 of 9", current.VoterCount(), len(current.Nodes))
 		}
 	})
 }
@@ -64,11 +64,11 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			t.Fatal(err)
 		}
 		tc.network.Cut(others[1].address)
-		for range 2 { // once while leader is still the leader, and once after it has stepped down
+		for range 2 { // Try once while the node is still the leader, and once after it has stepped down.
 			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
 			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
-				t.Errorf("got %v, want a NoMajorityError with the remedy", err)
+				t.Errorf("got %v, want a NoMajorityError that names the unreachable voter and suggests 'rookery cluster recover'", err)
 			}
 		}
 		tc.network.Heal(others[1].address)
@@ -104,8 +104,8 @@ func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
 			tc.t.Errorf("promotion of a stopped node = %v, want an error that it does not follow the leader", err)
 		}
 		tc.start(absent)
-		if err := tc.changeMembers(leader, promotion); err != nil || leader.State().Voters() != 3 {
-			tc.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, leader.State().Voters())
+		if err := tc.changeMembers(leader, promotion); err != nil || leader.State().VoterCount() != 3 {
+			tc.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, leader.State().VoterCount())
 		}
 	})
 }
@@ -186,7 +186,7 @@ func TestChangeMembers_RingOfJoinsFormsOneCluster(t *testing.T) {
 			joins.Wait()
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 			for _, n := range tc.nodes {
-				if current := n.State(); current.ClusterID != tc.nodes[0].State().ClusterID || current.Voters() != len(tc.nodes) {
+				if current := n.State(); current.ClusterID != tc.nodes[0].State().ClusterID || current.VoterCount() != len(tc.nodes) {
 					t.Errorf("seed %d: node at %s is in cluster %s with %+v, want all nodes as voters of one cluster", seed, n.address, current.ClusterID, current.Nodes)
 				}
 			}
@@ -209,7 +209,7 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 }
 
 // A node whose address changes before it has received its new cluster's snapshot is found when it
-// asks to join again.
+// is added again, at its new address.
 func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t

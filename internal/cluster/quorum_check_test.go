@@ -40,7 +40,9 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 		}
 
 		tc.network.Cut(down.address)
-		sleepVirtual(time.Millisecond) // the last messages of down arrive, and its connections still look healthy
+		// Let the last messages from the partitioned node arrive. Its connections still look
+		// healthy.
+		sleepVirtual(time.Millisecond)
 		majorityLostText := "needs 2 of 2 voting nodes (not responding: " + down.Tag() + ")"
 		for _, n := range []*node{follower, leader} {
 			wantRefused(newRoleChange(n, state.Watcher), majorityLostText)
@@ -55,8 +57,8 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 
 		forced := newRoleChange(down, state.Member)
 		forced.Force = true
-		if err := tc.changeMembers(leader, forced); err != nil || leader.State().Voters() != 2 {
-			t.Errorf("forced promotion: got %v and %d voters, want 2", err, leader.State().Voters())
+		if err := tc.changeMembers(leader, forced); err != nil || leader.State().VoterCount() != 2 {
+			t.Errorf("forced promotion: got %v and %d voters, want 2", err, leader.State().VoterCount())
 		}
 	})
 }
@@ -87,7 +89,7 @@ func TestChangeMembers_ChecksConcurrentChangesSerially(t *testing.T) {
 			})
 		}
 		changes.Wait()
-		if got := leader.State().Voters(); got != 3 {
+		if got := leader.State().VoterCount(); got != 3 {
 			t.Errorf("got %d voters, want 3", got)
 		}
 		tc.mustPropose(leader, state.CreateDatabase{Name: "db"})

@@ -18,7 +18,8 @@ import (
 
 // stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
 // and returns that leader. The database "db" is on all nodes, and "elsewhere" is only on a
-// follower. The two uncommitted entries create the database "unsure" and take an identity in "db".
+// follower. The two uncommitted entries create the database "unsure", and increment the identity
+// (the counter for document IDs) "users|" in "db".
 func stopWithUncommittedEntries(tc *testCluster) *node {
 	tc.t.Helper()
 	tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
@@ -60,7 +61,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		}
 		if plan.Node.Tag != tag || len(plan.LostNodes) != 2 || plan.UnconfirmedEntries < 2 ||
 			cmp.Diff(plan.LostDatabases, []string{"elsewhere"}) != "" || cmp.Diff(plan.IncompleteDatabases, []string{"db"}) != "" {
-			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, elsewhere lost and db incomplete", plan)
+			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, the database 'elsewhere' lost and the database 'db' incomplete", plan)
 		}
 		executed, err := cluster.Recover(testOptions(survivor.disk), true)
 		if err != nil || cmp.Diff(executed, plan) != "" {
@@ -98,7 +99,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 			}
 		}
 		tc.wantConverged()
-		if got := survivor.State().Voters(); got != 3 {
+		if got := survivor.State().VoterCount(); got != 3 {
 			t.Errorf("%d nodes vote, want 3", got)
 		}
 	})
@@ -144,9 +145,9 @@ func TestRecover_IsAtomic(t *testing.T) {
 	})
 }
 
-// The lost nodes may have committed more entries, and the indexes of those entries may be stored
-// outside the log. The recovered log must not use them again.
-func TestRecover_DoesNotReuseIndexes(t *testing.T) {
+// The lost nodes may have committed more entries, and the Raft indexes of those entries may be
+// stored outside the log. The recovered log must not use these indexes again.
+func TestRecover_DoesNotReuseRaftIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {
 		survivor := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]

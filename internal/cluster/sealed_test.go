@@ -41,13 +41,21 @@ func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	return c
 }
 
-// The names and values in commands for an encrypted database are sealed, that is, encrypted. No
-// command or result leaves plaintext on the disk. With the encryption key, everything is readable,
-// before and after a restart.
+// The names (compare-exchange keys, document IDs and identities) and the values in commands for an
+// encrypted database are sealed, that is, encrypted. No command or result leaves plaintext on the
+// disk. With the encryption key, everything is readable, before and after a restart.
 //
-// All names and values contain marker, which the test searches for on the disk. Names recur in
-// another case, because sealed names must still match case-insensitively. The put of "/Second" is
-// the fifth command after the first transaction, and so has the index first.Index+5.
+// The test expects these errors:
+//   - A conflict is a *values.TransactionConflictError with the document ID or compare-exchange key
+//     in plaintext.
+//   - A listing with the wrong encryption key fails with the kind fault.Corrupt, and says "another
+//     key".
+//   - A proposal without an encryption key fails, and says that the database is encrypted.
+//
+// All names and values contain the constant marker, which the test searches for on the disk. Names
+// recur with different capitalization, because sealed names must still match case-insensitively.
+// The put of "/Second" is the fifth command after the first transaction, and so has the log index
+// first.Index+5.
 func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	const marker = "superman"
 	disk := memfs.New()
@@ -62,18 +70,18 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	})
 	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want a TransactionConflictError with ID %q and Actual %d", err, marker+"/d", first.Index)
 	}
 	_, err = submit(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want a TransactionConflictError with Key %q", err, marker+"/k")
 	}
 	result, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
 	if err != nil || result.Exchange.Successful || result.Exchange.Index != first.Index || string(result.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
+		t.Errorf("PutCompareExchange = %+v, %v, want an unsuccessful exchange with index %d and value %s", result.Exchange, err, first.Index, value)
 	}
 	if result, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(result.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
+		t.Errorf("DeleteCompareExchange = %+v, %v, want value %s and no error", result.Exchange, err, value)
 	}
 	put(t, c, marker+"/Second", 0, "2", `{"a":"`+marker+`"}`)
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 7}}})
@@ -88,10 +96,10 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	pending := fmt.Sprintf("%d: superman/D{\"of\":\"superman/D\"} superman/gone\n", first.Index)
 	for range 2 {
 		if got := formatValues(t, c, "db"); got != want {
-			t.Errorf("got\n%swant\n%s", got, want)
+			t.Errorf("values =\n%swant\n%s", got, want)
 		}
 		if got := formatPending(t, c, "db", 0); got != pending {
-			t.Errorf("got\n%swant\n%s", got, pending)
+			t.Errorf("pending transactions =\n%swant\n%s", got, pending)
 		}
 		checkValues(t, c)
 		if err := c.Close(); err != nil {
@@ -104,10 +112,10 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong key
+	c = mustOpen(t, withEncryptionKey(t, testOptions(disk), 2)) // the wrong encryption key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
-			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
+			t.Errorf("Counts = %+v, %v; want 2 compare-exchange values, even with the wrong encryption key", n, err)
 		}
 		for _, err := range v.List("") {
 			return err
@@ -115,15 +123,15 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		return nil
 	})
 	if fault.Of(err) != fault.Corrupt || !strings.Contains(err.Error(), "another key") {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf(`err = %v, want a Corrupt fault containing "another key"`, err)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = mustOpen(t, testOptions(disk)) // no key
+	c = mustOpen(t, testOptions(disk)) // no encryption key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want an error containing %q", err, `"db" is encrypted`)
 	}
 }
 
@@ -144,7 +152,8 @@ func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 }
 
 // A command that was sealed for a database has no effect on a database that was recreated under the
-// same name. A plaintext command has no effect on an encrypted database either.
+// same name. A plaintext command has no effect on an encrypted database either. In both cases, the
+// database stays without values.
 func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	old, _ := c.State().Database("db")
@@ -162,7 +171,7 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 			}
 		}
 		if got := formatValues(t, c, "db"); got != "" {
-			t.Errorf("unexpected contents of the database: %s", got)
+			t.Errorf("values of the database = %s, want none", got)
 		}
 		current, _ := c.State().Database("db")
 		propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
@@ -204,8 +213,9 @@ func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 	}
 }
 
-// The longest valid keys and IDs are also accepted when sealed, although sealing makes them longer.
-// A longer key is still rejected.
+// The longest valid compare-exchange keys, document IDs and identities are also accepted when
+// sealed, although sealing makes them longer, and the database then lists all three. A longer
+// compare-exchange key is still rejected, with a *values.CompareExchangeKeyTooLongError.
 func TestSealed_AcceptsLongestNames(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
@@ -215,19 +225,19 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	})
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
 	if got := formatValues(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
-		t.Errorf("unexpected contents of the database: %s", got)
+		t.Errorf("values of the database = %s, want them to contain ID %q, key %q and identity %q", got, id, key, key[1:]+"|")
 	}
 	checkValues(t, c)
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.DeleteCompareExchange{Name: "db", Key: key + "k"}})
 	if _, ok := errors.AsType[*values.CompareExchangeKeyTooLongError](err); !ok {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("err = %v, want a CompareExchangeKeyTooLongError", err)
 	}
 }
 
-// A sealed value can be opened only as the value of the compare-exchange key that it was sealed
-// for, and a sealed document cannot be opened as a compare-exchange value. An attacker who can
-// write the log's files therefore cannot swap values.
-func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
+// A sealed value can be decrypted only as the value of the compare-exchange key that it was sealed
+// for, and a sealed document cannot be decrypted as a compare-exchange value. An attacker with
+// write access to the log's files therefore cannot swap values.
+func TestSealed_ValueIsBoundToItsCompareExchangeKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
 	seal := func(cmd values.Transaction) values.Transaction {
@@ -268,7 +278,7 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 		t.Error(err)
 	}
 	if err := writeAndList(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
-		t.Errorf("reading a value that was sealed for another key = %v, want kind Corrupt", err)
+		t.Errorf("reading a value that was sealed for another compare-exchange key = %v, want kind Corrupt", err)
 	}
 	c = openWithEncryptedDatabase(t, memfs.New())
 	d = mustDatabase(t, c, "db")
@@ -278,13 +288,14 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	}
 }
 
-// If the source of randomness fails, the command is not sealed and does not enter the log.
+// If the source of randomness fails, the command is not sealed and does not enter the log. Propose
+// returns the source's error, which is io.EOF here.
 func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	o := withEncryptionKey(t, testOptions(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")
 	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")}); !errors.Is(err, io.EOF) {
-		t.Errorf("unexpected result: err = %v", err)
+		t.Errorf("Propose() error = %v, want io.EOF", err)
 	}
 }

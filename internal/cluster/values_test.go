@@ -46,9 +46,10 @@ func put(t testing.TB, c *cluster.Cluster, key string, index uint64, object, met
 	return propose(t, c, newPut(t, key, index, object, metadata)).Exchange
 }
 
-// newPut returns a put of a compare-exchange value in the database "db". index is the index that
-// the current value must have; 0 means that the key must not exist. object and metadata are JSON,
-// and metadata may be empty.
+// newPut returns a command that puts a compare-exchange value in the database "db". index is the
+// Raft index that the current value must have, which is the index of the log entry that wrote that
+// value; 0 means that the key must not exist. object and metadata are JSON, and metadata may be
+// empty.
 func newPut(t testing.TB, key string, index uint64, object, metadata string) values.PutCompareExchange {
 	t.Helper()
 	cmd, err := values.NewPutCompareExchange("db", key, index, json.RawMessage(object), json.RawMessage(metadata))
@@ -90,10 +91,11 @@ func formatValues(t failer, c *cluster.Cluster, name string) string {
 	return b.String()
 }
 
-// A put or delete succeeds only if it has the index of the current value. A failure returns the
-// current index and value or, if the key does not exist, the index of the command and no value.
-// Keys are case-insensitive, and keep the case of their first put.
-func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
+// Each value has the Raft index of the put that wrote it, and a put or delete succeeds only if it
+// names that index. A failure returns the current value and its index or, if the key does not
+// exist, no value and the Raft index of the failed command. Keys are case-insensitive, and keep the
+// case of their first put.
+func TestCompareExchange_PutAndDeleteNeedCurrentRaftIndex(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
 	if !first.Successful || first.Index == 0 || string(first.Value) != `{"Object":{"n":1.50}}` {
@@ -102,7 +104,7 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	wantOutcome := func(got *values.ExchangeOutcome, successful bool, index uint64, value string) {
 		t.Helper()
 		if got.Successful != successful || got.Index != index || string(got.Value) != value {
-			t.Errorf("got %v %d %s, want %v %d %s", got.Successful, got.Index, got.Value, successful, index, value)
+			t.Errorf("outcome (successful, Raft index, value) = %v %d %s, want %v %d %s", got.Successful, got.Index, got.Value, successful, index, value)
 		}
 	}
 	wantOutcome(put(t, c, "emails/a", 0, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
@@ -117,13 +119,13 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	}
 	wantOutcome(remove(first.Index), false, second.Index, `{"Object":2}`)
 	if got := formatValues(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
-		t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
+		t.Errorf("values = %s, want only the effects of the successful commands, each applied once", got)
 	}
 	wantOutcome(remove(second.Index), true, c.State().Index, `{"Object":2}`)
 	wantOutcome(remove(second.Index), false, c.State().Index, "")
 	wantOutcome(remove(0), false, c.State().Index, "")
 	if got := formatValues(t, c, "db"); got != "" {
-		t.Errorf("unexpected values remain: %s", got)
+		t.Errorf("values = %s, want none of the deleted ones", got)
 	}
 }
 
@@ -155,6 +157,8 @@ func TestCompareExchange_ListsInKeyOrder(t *testing.T) {
 	}
 }
 
+// An invalid command is rejected before it is appended to the Raft log. A command for a missing
+// database is the exception: it may be appended, and is then rejected when it is applied.
 func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantErrorKind := func(kind fault.Kind, cmd state.Command) {
@@ -235,6 +239,9 @@ func TestIdentities_AdvanceAndCanBeSeeded(t *testing.T) {
 	}
 }
 
+// A command that is proposed again with the same request ID has no second effect, and returns its
+// first result, even after a restart. The retries come after the compare-exchange value was
+// deleted, so the results of the conflicting put and of the delete no longer include that value.
 func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
@@ -273,13 +280,15 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		deleteResult.Exchange.Value = nil // the deleted value is not stored with the result
 		wantSameResult("delete", remove, deleteResult)
 		if got := formatValues(t, c, "db"); got != "users| 1\n" {
-			t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
+			t.Errorf("values = %s, want only the effects of the successful commands, each applied once", got)
 		}
 	}
 }
 
 // ExpireCompareExchange deletes the values that have expired, and keeps the values whose expiration
-// time was postponed or removed.
+// time was postponed or removed. The cluster's clock is fixed at the time in the variable noon. The
+// test searches the output of formatValues for each surviving key together with the space that
+// follows it.
 func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	expiresIn := func(d time.Duration) string {
@@ -310,7 +319,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 		}
 	}
 	if strings.Count(got, "\n") != 3 {
-		t.Errorf("unexpected values remain: %s", got)
+		t.Errorf("values = %s, want none of the deleted ones", got)
 	}
 	err := c.ViewValues("db", func(v *values.View) error {
 		due, ok, err := v.FirstExpiry()
@@ -325,7 +334,9 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 }
 
 // The values of a deleted database are purged, even if it is recreated at once and the purge takes
-// several steps. One step deletes up to 1,024 rows.
+// several storage transactions. One transaction deletes up to 1,024 rows. The purge runs in the
+// background; the test waits for it by proposing SetDisabled commands, which do not affect the
+// values.
 func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500

@@ -55,11 +55,11 @@ type attachmentMachine struct {
 	model map[string]*modelDocument
 }
 
-var attachmentIDs = []string{"users/1", "users/2", "users/3"}
+var modelDocumentIDs = []string{"users/1", "users/2", "users/3"}
 
 func newAttachmentMachine(t *rapid.T) *attachmentMachine {
 	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*modelDocument{}}
-	for _, id := range attachmentIDs {
+	for _, id := range modelDocumentIDs {
 		m.model[id] = &modelDocument{attachments: map[string]modelAttachment{}}
 	}
 	m.open(t)
@@ -86,7 +86,7 @@ func (m *attachmentMachine) reopen(t *rapid.T) {
 	m.open(t)
 }
 
-func drawDocumentID(t *rapid.T) string { return rapid.SampledFrom(attachmentIDs).Draw(t, "id") }
+func drawDocumentID(t *rapid.T) string { return rapid.SampledFrom(modelDocumentIDs).Draw(t, "id") }
 
 // drawName draws from a set that has one name in two casings.
 func drawName(t *rapid.T) string {
@@ -211,8 +211,8 @@ func (m *attachmentMachine) transfer(t *rapid.T, isMove bool) {
 func (m *attachmentMachine) move(t *rapid.T) { m.transfer(t, true) }
 func (m *attachmentMachine) copy(t *rapid.T) { m.transfer(t, false) }
 
-// check compares the lists, contents and counts with the model, and runs the store's consistency
-// check.
+// check compares the attachment lists, contents and counts with the model, and runs the store's
+// consistency check.
 func (m *attachmentMachine) check(t *rapid.T) {
 	var want attachment.Stats
 	unique := map[string]bool{}
@@ -281,15 +281,16 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 		all, err := io.ReadAll(content)
 		content.Close()
 		if err != nil || !bytes.Equal(all, []byte(w.content)) {
-			t.Fatalf("got %d bytes, %v, want %d", len(all), err, len(w.content))
+			t.Fatalf("content of the attachment: got %d bytes, error %v; want the %d bytes of the model", len(all), err, len(w.content))
 		}
 	}
 }
 
-// wantNothingLeft deletes all documents and revisions, and checks that no chunk remains.
+// wantNothingLeft deletes all documents and revisions, and checks that no chunk remains. It puts
+// each document first, because only the delete of an existing document purges its revisions.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
-	for _, id := range attachmentIDs {
+	for _, id := range modelDocumentIDs {
 		mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{}`)}}))
 		mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))
 	}

@@ -32,8 +32,9 @@ type cleaner struct {
 	closed  bool
 	idle    sync.Cond // signaled when the goroutine exits; uses mu
 
-	// complete uploads that other replicas may read (see Uploads.Stage); guarded by mu
-	published map[*Uploads][]blob.Blob
+	// staged holds the complete uploads that other replicas may read before a command attaches them
+	// (see Uploads.Stage). It is guarded by mu.
+	staged map[*Uploads][]blob.Blob
 }
 
 func (c *cleaner) init(db *DB) {
@@ -125,7 +126,8 @@ func (c *cleaner) clean() error {
 	return nil
 }
 
-// filterUnused returns the stream numbers that have neither an active upload nor a reader.
+// filterUnused returns the stream numbers that have neither an active upload nor a reader. If it
+// omits a stream because of a reader, it sets c.skipped, so that endRead schedules another pass.
 func (c *cleaner) filterUnused(numbers []blob.Number) []blob.Number {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,7 +162,7 @@ func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 // the ones that no attachment references.
 func (c *cleaner) endUploads(u *Uploads) {
 	c.mu.Lock()
-	delete(c.published, u)
+	delete(c.staged, u)
 	for _, n := range u.numbers {
 		if c.uploads[n] == u {
 			delete(c.uploads, n)

@@ -19,9 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// smallStepOptions returns options under which a compaction of a few hundred kilobytes takes many
-// transactions, with flushes and syncs between them.
-func smallStepOptions(fsys vfs.FS) database.Options {
+// smallTransactionOptions returns options under which a compaction of a few hundred kilobytes takes
+// many transactions, with flushes and syncs between them.
+func smallTransactionOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	o.Storage.MaxUnflushedBytes = 8 << 20
 	return o
@@ -44,6 +44,7 @@ func fillDatabase(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
 	return m
 }
 
+// mustRun runs the step's command. It fails the test on an error, unless the step expects one.
 func (s *step) mustRun(t testing.TB, db *database.DB) {
 	t.Helper()
 	if err := db.Do(context.Background(), s.cmd); err != nil && !s.wantConflict {
@@ -58,7 +59,7 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: Open = %v", name, err)
 	}
 	if _, err := disk.Stat("db1/compact.dropped"); err == nil || compactionState(disk) != "neither" {
 		t.Fatalf("%s: opening left files of the compaction, state %s", name, compactionState(disk))
@@ -90,13 +91,13 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 	for seed := range seeds {
 		disk := memfs.New()
 		want := fillDatabase(t, disk, seed, 400)
-		var steps []database.CompactionProgress
-		result, err := database.Compact(t.Context(), smallStepOptions(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
+		var reports []database.CompactionProgress
+		result, err := database.Compact(t.Context(), smallTransactionOptions(disk), func(p database.CompactionProgress) { reports = append(reports, p) })
 		must(t, err)
 		if result.BytesAfter >= result.BytesBefore {
 			t.Errorf("seed %d: %d bytes before, %d after; want a smaller size", seed, result.BytesBefore, result.BytesAfter)
 		}
-		wantProgress(t, steps)
+		wantProgress(t, reports)
 		names, err := disk.List("db1")
 		must(t, err)
 		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock"}); diff != "" {
@@ -107,19 +108,19 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 }
 
 // wantProgress checks that the stages are in order, and that the entry count rises to the total.
-func wantProgress(t *testing.T, steps []database.CompactionProgress) {
+func wantProgress(t *testing.T, reports []database.CompactionProgress) {
 	t.Helper()
-	if len(steps) < 5 {
-		t.Fatalf("only %d steps were reported, want at least 5", len(steps))
+	if len(reports) < 5 {
+		t.Fatalf("progress was reported only %d times, want at least 5", len(reports))
 	}
 	order := []database.CompactionStage{database.CompactionCopying, database.CompactionChecking, database.CompactionSwapping}
-	for i := 1; i < len(steps); i++ {
-		if slices.Index(order, steps[i].Stage) < slices.Index(order, steps[i-1].Stage) || steps[i].Entries < steps[i-1].Entries {
-			t.Errorf("step %d is %+v after %+v, want monotonic progress", i, steps[i], steps[i-1])
+	for i := 1; i < len(reports); i++ {
+		if slices.Index(order, reports[i].Stage) < slices.Index(order, reports[i-1].Stage) || reports[i].Entries < reports[i-1].Entries {
+			t.Errorf("progress report %d is %+v after %+v, want monotonic progress", i, reports[i], reports[i-1])
 		}
 	}
-	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
-		t.Errorf("last step = %+v, want the swapping stage with all entries copied", last)
+	if last := reports[len(reports)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
+		t.Errorf("last progress report = %+v, want the swapping stage with all entries copied", last)
 	}
 }
 
@@ -132,7 +133,7 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 		want := fillDatabase(t, disk, 1, 60)
 		ctx, cancel := context.WithCancel(t.Context())
 		n := 0
-		_, err := database.Compact(ctx, smallStepOptions(disk), func(p database.CompactionProgress) {
+		_, err := database.Compact(ctx, smallTransactionOptions(disk), func(p database.CompactionProgress) {
 			if n++; n == stopAt && p.Stage != database.CompactionSwapping {
 				cancel()
 			}
@@ -142,12 +143,12 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 			break
 		}
 		if !errors.Is(err, context.Canceled) {
-			t.Fatalf("canceled at step %d: Compact = %v, want context.Canceled", stopAt, err)
+			t.Fatalf("canceled at progress report %d: Compact = %v, want context.Canceled", stopAt, err)
 		}
 		if names, _ := disk.List("db1"); slices.Contains(names, "compact") || slices.Contains(names, "swap") {
-			t.Fatalf("canceled at step %d: files = %q, want no compaction files", stopAt, names)
+			t.Fatalf("canceled at progress report %d: files = %q, want no compaction files", stopAt, names)
 		}
-		wantIntact(t, fmt.Sprint("stopped at step ", stopAt), disk, want)
+		wantIntact(t, fmt.Sprint("canceled at progress report ", stopAt), disk, want)
 	}
 }
 
@@ -164,7 +165,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 		plain := memfs.New()
 		want := fillDatabase(t, plain, seed, 40)
 		disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-		_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+		_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 		must(t, err)
 		random := rand.New(rand.NewPCG(seed, 5))
 		for op := range disk.OpCount() + 1 {
@@ -192,9 +193,12 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// compactionState infers from the remaining files how far a compaction got: "copying", "marked"
-// (the copy is complete and the swap marker exists), "moving" (the swap is in progress), or
-// "neither" (there are no compaction files).
+// compactionState infers from the remaining files how far a compaction got. A compaction writes its
+// copy to the directory "compact". It then creates the file "swap", the swap marker, and moves the
+// copy over the original.
+//
+// The result is "copying", "marked" (the copy is complete and the swap marker exists), "moving"
+// (the swap is in progress), or "neither" (there are no compaction files).
 func compactionState(disk *memfs.FS) string {
 	exists := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
@@ -218,7 +222,7 @@ func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Ra
 	referenceDisk := image.AfterCrash(memfs.AllWritten, 0)
 	db, err := database.Open(smallOptions(referenceDisk))
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("%s: Open = %v", name, err)
 	}
 	ops := referenceDisk.OpCount()
 	must(t, db.Close())
@@ -234,23 +238,23 @@ func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Ra
 // work.
 func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	step, crashImages := 1, uint64(4)
+	stride, crashImages := 1, uint64(4)
 	if testing.Short() {
-		step, crashImages = 7, 1
+		stride, crashImages = 7, 1
 	}
 	start := memfs.New()
 	want := fillDatabase(t, start, 3, 30)
 	referenceDisk := errorfs.New(start.AfterCrash(memfs.AllWritten, 0))
-	_, err := database.Compact(t.Context(), smallStepOptions(referenceDisk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(referenceDisk), nil)
 	must(t, err)
 	outcomes := map[string]int{}
-	for n := 0; n < referenceDisk.OpCount(); n += step {
+	for n := 0; n < referenceDisk.OpCount(); n += stride {
 		for _, cause := range []error{vfs.ErrNoSpace, errors.New("input/output error")} {
 			inner := start.AfterCrash(memfs.AllWritten, 0)
 			disk := errorfs.New(inner)
 			disk.Fail(errorfs.Nth(n, cause))
 			name := fmt.Sprintf("operation %d: %v", n, cause)
-			_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+			_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 			switch {
 			case err == nil:
 				outcomes["no effect"]++
@@ -273,17 +277,17 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	}
 	t.Log(outcomes)
 	if outcomes["cleaned up"] == 0 {
-		t.Errorf("no injected failure had an effect: %v", outcomes)
+		t.Errorf("outcomes = %v, want at least one failed compaction that cleaned up its files", outcomes)
 	}
 }
 
-// A swap marker and its copy may reappear if their removal is lost. The next Open must then drop
-// them, and not replace later writes with the outdated copy.
+// A swap marker and its copy may reappear if a power cut undoes their removal. The next Open must
+// then drop them, and not replace later writes with the outdated copy.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	must(t, err)
 	markedOp := -1
 	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
@@ -326,12 +330,13 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 }
 
-// Once the swap marker exists, the swap has to be completed, which a read-only open cannot do. The
-// test opens one crash image for each of the four results of compactionState.
+// Once the swap marker exists, the swap has to be completed, which a read-only open cannot do. Such
+// an open must return a *storage.SwapPendingError in the states "marked" and "moving", and succeed
+// in the others. The test opens one crash image for each of the four results of compactionState.
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	must(t, err)
 	seen := map[string]bool{}
 	for op := range disk.OpCount() {
@@ -344,7 +349,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 		env, err := storage.Open(storage.Options{FS: image, Dir: "db1", Now: smallOptions(image).Now, ReadOnly: true})
 		_, pending := errors.AsType[*storage.SwapPendingError](err)
 		if wantPending := state == "marked" || state == "moving"; pending != wantPending || !pending && err != nil {
-			t.Errorf("%s: %v", state, err)
+			t.Errorf("%s: Open = %v", state, err)
 		}
 		if err == nil {
 			must(t, env.Close())
@@ -357,13 +362,13 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 
 func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {
 		t.Errorf("Compact(missing database) = %v, want a *storage.MissingError", err)
 	}
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err = database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*vfs.LockedError](err); !ok {
 		t.Errorf("Compact(open database) = %v, want a *vfs.LockedError", err)
 	}
@@ -372,7 +377,7 @@ func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 		return err
 	}))
 	must(t, db.Close())
-	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
+	_, err = database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "of a later version" {
 		t.Errorf("Compact(unknown structure) = %v, want a *storage.UnknownStructureError", err)
 	}

@@ -20,6 +20,7 @@ type compressedDB struct {
 	*database.DB
 	orders *compressiontest.Orders
 	texts  map[string]string
+	// the number of orders written so far, which selects the next ID
 	next   int
 	states []map[string]string // states[n] has the expected texts after n calls of write
 }
@@ -82,7 +83,7 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 		for id, text := range texts {
 			d, ok, err := db.Store().Get(tx, id)
 			if !ok || err != nil || string(d.Data.Text()) != text {
-				t.Fatalf("%s: %s is %.80s, %v, %v, want %.80s", name, id, d.Data, ok, err, text)
+				t.Fatalf("%s: document %s is %.80s (found: %v, error: %v), want %.80s", name, id, d.Data, ok, err, text)
 			}
 		}
 		for err := range db.Store().Check(tx) {
@@ -140,7 +141,7 @@ func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 }
 
 // Compaction copies compressed documents unchanged, together with their dictionaries, which later
-// writes still use. This also holds for an encrypted database, whose dictionary files are sealed
+// writes still use. This also holds for an encrypted database, whose dictionary files are encrypted
 // with another key afterwards.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 	tiertest.MediumUnderRace(t)

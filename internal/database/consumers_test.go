@@ -153,9 +153,9 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
 }
 
-// TestCrash_KeepsPositions cuts the power at each file operation. A consumer's position must be the
-// last acknowledged one, or the one that was being written.
-func TestCrash_KeepsPositions(t *testing.T) {
+// TestCrash_KeepsConsumerPositions cuts the power at each file operation. A consumer's position
+// must be the last acknowledged one, or the one that was being written.
+func TestCrash_KeepsConsumerPositions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
@@ -201,7 +201,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 }
 
 // Compaction preserves the positions of consumers.
-func TestCompact_KeepsPositions(t *testing.T) {
+func TestCompact_KeepsConsumerPositions(t *testing.T) {
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	db, err := database.Open(o)
 	must(t, err)
@@ -222,8 +222,8 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	}
 }
 
-// A commit closes the channel that waiters block on before Do returns. That channel exists only
-// from the time a waiter asks for it until the next commit.
+// Before Do returns, its commit closes the channel that the waiters block on. That channel exists
+// only from the time a waiter asks for it until the next commit.
 func TestAwait_IsWokenByCommit(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -322,7 +322,7 @@ func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 		t.Error(removed, err)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.Tombstones != 0 {
-		t.Errorf("%d tombstones are left, %v", s.Documents.Tombstones, err)
+		t.Errorf("%d tombstones are left (error: %v), want 0", s.Documents.Tombstones, err)
 	}
 }
 

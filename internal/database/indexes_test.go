@@ -141,14 +141,14 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	}
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	if _, ok := errors.AsType[*index.RemovedError](idx.Wait(t.Context())); !ok {
-		t.Error("Wait did not fail after the index was removed")
+		t.Error("Wait on a removed index did not return a *index.RemovedError")
 	}
 }
 
 // An auto-index becomes idle if other indexes are queried for 30 minutes while it is not, and
-// obsolete after three days. A database without any queries keeps its indexes. The index under test
-// is byName; queryOtherAndWantState queries byTotal, and then checks the state of byName and the
-// list of obsolete indexes.
+// obsolete, that is, due for deletion, after three days. A database without any queries keeps its
+// indexes. The index under test is byName; queryOtherAndWantState queries byTotal, and then checks
+// the state of byName and the list of obsolete indexes.
 func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
@@ -246,7 +246,7 @@ func TestIndexes_OverCounters(t *testing.T) {
 	wantResultCount := func(value string, want int) {
 		t.Helper()
 		if got := waitAndQueryIndex(t, db, idx, "Value", value); len(got) != want {
-			t.Errorf("unexpected number of results for Value = %s: %v", value, got)
+			t.Errorf("query Value = %s returned %v, want as many results as were passed to wantResultCount", value, got)
 		}
 	}
 	wantResultCount("2", 1)

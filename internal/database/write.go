@@ -41,13 +41,14 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	return db.commit(ctx, cmd)
 }
 
-// commitOnce queues cmd and waits for its outcome. If cmd is first in the queue, the caller commits
-// the batch.
+// commitOnce makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits
+// for its outcome. If cmd is first in the queue, the calling goroutine becomes the committer, and
+// commits the batch.
 func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := db.checkGuard(cmd); err != nil {
+	if err := db.checkWriteGuard(cmd); err != nil {
 		return err
 	}
 	tracker := db.trackerFromContext(ctx)
@@ -119,11 +120,12 @@ func (db *DB) commitBatch() {
 	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttlesBefore)
 	db.outbox.publish(&db.changes, seq)
 	batch.wakeCallers()
-	batch.commitSessions()
+	batch.endCompressionSessions()
 	db.returnBatch(batch)
 }
 
-// runPending runs the command of p, and records its etags if p is tracked.
+// runPending runs the command of p. If p is tracked for the write concern, runPending also records
+// the last etag before and after the command.
 func (db *DB) runPending(tx *storage.WriteTx, p *pending) (err error) {
 	if !p.tracked {
 		return db.runCommand(tx, p.cmd)

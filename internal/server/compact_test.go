@@ -72,6 +72,8 @@ func (c *pausedCompaction) finish() error {
 	return c.err
 }
 
+// The expected statuses in this file are in the notation of formatStatuses: + marks a loaded
+// database, - a disabled one, and ! one that returns an error, as it does during a compaction.
 func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New()))
@@ -140,7 +142,7 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 			}
 			synctest.Wait()
 			if got := formatStatuses(s); got != wantStatus {
-				t.Errorf("%s: %q, want %q", name, got, wantStatus)
+				t.Errorf("%s: statuses of the databases = %q, want %q", name, got, wantStatus)
 			}
 		})
 	}

@@ -15,8 +15,9 @@ import (
 )
 
 // Three documents are written between the second and the third sample, and a worker acknowledges
-// two of them before the fifth. The expected samples of the subscription are pairs of the number of
-// delivered documents and the lag.
+// two of them before the fifth. The arguments of wantEtags are the last etag of the database in
+// each sample. The expected samples of the subscription are pairs of the number of delivered
+// documents and the lag, which is the number of documents still to process.
 func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -58,7 +59,7 @@ func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) 
 			got = append(got, [2]int64{sample.Value.Delivered, sample.Value.Lag.Items})
 		}
 		if diff := cmp.Diff(got, [][2]int64{{0, 0}, {0, 0}, {0, 3}, {0, 3}, {2, 1}}); diff != "" || owner != "A" || err != nil {
-			t.Errorf("delivered and lag on %q: %v (-got +want):\n%s", owner, err, diff)
+			t.Errorf("DeliveryHistory() = owner %q, error %v; want A and nil; pairs of delivered and lag (-got +want):\n%s", owner, err, diff)
 		}
 	})
 }

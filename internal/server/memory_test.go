@@ -152,15 +152,15 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 	want := memory.NewProfile(0)
 	want.LowBytes = 7 << 20
 	if got := large.Monitor().MemoryProfile(); got != want {
-		t.Errorf("profile without a machine %+v, want %+v", got, want)
+		t.Errorf("profile without Options.Machine %+v, want %+v", got, want)
 	}
 	if got := large.Monitor().MemoryLimit(); got != (memory.Limit{}) {
-		t.Errorf("MemoryLimit() without a machine = %+v, want the zero value", got)
+		t.Errorf("MemoryLimit() without Options.Machine = %+v, want the zero value", got)
 	}
 }
 
-// The server's replicaMap has two entries for Shop, whose name is not in lower case, and one for
-// lower. Each database must be listed once.
+// The server's replicaMap has two entries for the database "Shop", whose name is not in lower case,
+// and one for the database "lower". Each database must be listed once.
 func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
 	s := mustOpen(t, testOptions(memfs.New()))
 	mustCreate(t, s, "Shop")

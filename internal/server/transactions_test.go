@@ -38,9 +38,9 @@ type clusterSession struct {
 	read        map[string]string // document bodies by ID; "" for a missing document
 }
 
-// loadSession loads documents as a cluster-wide session does. It first reads their atomic guards
-// from the cluster state, and then reads the documents from a database that has caught up with
-// those guards.
+// loadSession loads documents as a cluster-wide session does. It first reads their atomic guards,
+// the compare-exchange values that record which cluster-wide transaction last wrote each document.
+// It then reads the documents from a database that has caught up with those guards.
 func loadSession(ctx context.Context, s *server.Server, ids ...string) (*clusterSession, error) {
 	sess := &clusterSession{server: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
@@ -225,7 +225,9 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	t.Helper()
 	const steps = 5
 	// runWorkload returns the number of acknowledged writes. Step i has two: a cluster-wide
-	// transaction that puts a, b and c, and then an ordinary write to c.
+	// transaction that puts a, b and c, and then an ordinary write to c. Step 3 also calls
+	// ApplyPending, which removes the applied transactions from the cluster's storage, so that the
+	// power is cut during that removal too.
 	runWorkload := func(fs vfs.FS) (acked int) {
 		s, err := server.Open(testOptions(fs, settings...))
 		if err != nil {
@@ -270,7 +272,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	}
 	baseline := memfs.New()
 	if n := runWorkload(baseline); n != 2*steps {
-		t.Fatalf("the run without a power cut stopped after %d writes", n)
+		t.Fatalf("the run without a power cut stopped after %d writes, want two for each step", n)
 	}
 	crashImages, unacknowledged := 0, 0
 	for op := 0; op < baseline.OpCount(); op += stride {
@@ -364,7 +366,7 @@ func checkAppliedAfterReopen(t *testing.T, s *server.Server) {
 	}
 
 	// A transaction that no request waits for is applied by ApplyPending, or by a caller that knows
-	// its index.
+	// its Raft index.
 	for i, apply := range []func(index uint64){
 		func(uint64) { s.ClusterTx().ApplyPending(t.Context()) },
 		func(index uint64) {
@@ -466,7 +468,7 @@ func TestTransactions_StayAtomicWhenRacingOrdinaryWrites(t *testing.T) {
 		got := documentBodies(t, db)
 		if _, refused := errors.AsType[*clustertx.StaleDocumentError](err); refused {
 			if got["a"] != ordinary || got["b"] != before {
-				t.Fatalf("round %d: refused, but documents are %v", i, got)
+				t.Fatalf("round %d: the transaction was refused, but documents are %v; want the ordinary write in a, and b unchanged", i, got)
 			}
 		} else if err != nil || got["b"] != transactional || got["a"] != transactional && got["a"] != ordinary {
 			t.Fatalf("round %d: error %v, documents %v; want the transaction applied completely", i, err, got)

@@ -9,7 +9,8 @@ import (
 )
 
 // The quorum is computed for node A. "1 of [B C]" means that one of the nodes B and C must confirm
-// a write, in addition to A itself.
+// a write, in addition to A itself. In the case with Moves, B takes over the replica of A, and in
+// the case with Replacements, D replaces C. Neither B nor D then enlarges the group.
 func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 	t.Parallel()
 	wantQuorum := func(concern string, group state.Topology, want string) {
@@ -17,7 +18,7 @@ func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 		record := &state.Database{Topology: group, Settings: map[string]string{"Consistency.WriteConcern": concern}}
 		q := writeQuorum(config.Defaults(), record, "A")
 		if got := fmt.Sprint(q.Needed, " of ", q.Tags); got != want || q.Required != (concern == "Majority") {
-			t.Errorf("%s with %+v: got %s, want %s", concern, group, got, want)
+			t.Errorf("%s with %+v: got %s, want %s, with Required set only for Majority", concern, group, got, want)
 		}
 	}
 	a, b, ab, c := []string{"A"}, []string{"B"}, []string{"A", "B"}, []string{"C"}

@@ -28,12 +28,12 @@ type backupFixture struct {
 	workload *storagetest.Workload
 	// digests holds the expected digest of the contents after each transaction.
 	digests               map[storage.TxID]uint64
-	noCommitsDuringExport bool // if set, nothing is committed between an export's reads
+	noCommitsDuringExport bool // if set, readExport makes no commits between its reads
 
 	pages   []exportedPages // pages of all exports in the chain, oldest export first
 	header  []byte
 	start   storage.LogPoint // start of the last export
-	shipped storage.LogPoint // the last record in log
+	shipped storage.LogPoint // the last record that the backup has, or start if it has none
 	log     [][]byte         // the records after start
 }
 
@@ -107,8 +107,9 @@ func (b *backupFixture) export() {
 	b.readExport(x)
 }
 
-// readExport adds the pages of x to the chain, replaces the saved header and log with the header
-// and tail of x, and places a hold on the log after that tail.
+// readExport adds the pages of x to the chain. It replaces the saved header with the header of x,
+// and the saved log with the tail of x: the records committed between the start of the export and
+// the end of its pages. It then places a LogHold on the log after that tail.
 func (b *backupFixture) readExport(x *storage.Export) {
 	b.t.Helper()
 	for {
@@ -137,7 +138,7 @@ func (b *backupFixture) readExport(x *storage.Export) {
 func (b *backupFixture) addRecord(r storage.LogRecord) {
 	b.t.Helper()
 	if r.Tx != b.shipped.Tx+1 || r.Prev != b.shipped.Hash || !r.Time.Equal(b.opts.Now()) {
-		b.t.Fatalf("record %+v does not continue from %+v", r.LogPoint, b.shipped)
+		b.t.Fatalf("got record %+v, want the successor of %+v, with the time of the test's clock", r.LogPoint, b.shipped)
 	}
 	b.log, b.shipped = append(b.log, bytes.Clone(r.Bytes)), r.LogPoint
 }
@@ -225,10 +226,10 @@ func TestExport_ChainAndLogRestoreToChosenCommit(t *testing.T) {
 	if testing.Short() {
 		seeds = 1
 	}
-	for kind, configure := range pageModes {
+	for mode, configure := range pageModes {
 		for seed := range seeds {
-			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
-				b := newBackupFixture(t, seed*3+uint64(len(kind)%3), memfs.New(), configure)
+			t.Run(fmt.Sprintf("%s/seed=%d", mode, seed), func(t *testing.T) {
+				b := newBackupFixture(t, seed*3+uint64(len(mode)%3), memfs.New(), configure)
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {
 					b.export()
@@ -285,11 +286,11 @@ func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
 
 // BenchmarkExport reads 64 MiB from the page cache, with the buffer size that backups use.
 func BenchmarkExport(b *testing.B) {
-	for _, kind := range []string{"plain", "encrypted"} {
-		b.Run(kind, func(b *testing.B) {
+	for _, mode := range []string{"plain", "encrypted"} {
+		b.Run(mode, func(b *testing.B) {
 			opts := storagetest.InMemory()
 			opts.FS, opts.Dir = vfs.OS(), b.TempDir()
-			pageModes[kind](&opts)
+			pageModes[mode](&opts)
 			env := storagetest.NewEnvWith(b, opts)
 			defer env.Close()
 			env.MustUpdate(b, func(tx *storage.WriteTx) error {

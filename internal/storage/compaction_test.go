@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// treeParts returns the parts for the two self-contained trees that these tests use.
+// treeParts returns the storage.Part values with which storage.Copy copies the two trees of these
+// tests. Neither tree refers to the other, so each is a part by itself.
 func treeParts() []storage.Part {
 	return []storage.Part{storage.TreePart("tree"), storage.FixedTreePart("fixed")}
 }
@@ -90,7 +91,8 @@ func requireFound(found bool, err error) error {
 	return err
 }
 
-// smallBatchOptions returns options under which even a small copy takes many transactions.
+// smallBatchOptions returns options under which even a small copy takes many transactions. Each
+// transaction of storage.Copy writes a fixed fraction of MaxUnflushedBytes, which is 64 KiB here.
 func smallBatchOptions(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
@@ -240,6 +242,8 @@ func TestCompaction_MovesFilesOnlyWhileMarkerIsDurable(t *testing.T) {
 	}
 }
 
+// Every structure of the source needs a storage.Part of the right kind. A part for a structure that
+// does not exist is allowed.
 func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 10, 1)
@@ -311,31 +315,31 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 // database has a similar test with documents. This test also covers encrypted pages, in builds in
 // which storagetest.Encrypted is true.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
-	perOp := 3
+	imagesPerOp := 3
 	if testing.Short() {
-		perOp = 1
+		imagesPerOp = 1
 	}
-	plain := memfs.New()
-	fillFragmented(t, plain, 300, 1)
-	want := diskDigest(t, plain)
-	disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
+	original := memfs.New()
+	fillFragmented(t, original, 300, 1)
+	want := diskDigest(t, original)
+	disk := original.AfterCrash(memfs.AllWritten, 0, memfs.Record())
 	_, err := compact(smallBatchOptions(disk), treeParts())
 	must(t, err)
 	random := rand.New(rand.NewPCG(1, 5))
 	for op := range disk.OpCount() + 1 {
-		for range perOp {
+		for range imagesPerOp {
 			mode, seed := memfs.CrashModes()[random.IntN(4)], random.Uint64()
 			crashed := disk.CrashAt(op, mode, seed)
 			if got := diskDigest(t, crashed); got != want {
-				t.Fatalf("operation %d, %v %#x: the environment has changed", op, mode, seed)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x: the environment has changed", op, mode, seed)
 			}
 			names, err := crashed.List("env")
 			must(t, err)
 			if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }) {
-				t.Fatalf("operation %d, %v %#x: opening left %q", op, mode, seed, names)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x: opening left %q", op, mode, seed, names)
 			}
 			if t.Failed() {
-				t.Fatalf("operation %d, %v %#x", op, mode, seed)
+				t.Fatalf("power cut at operation %d, crash mode %v, crash seed %#x", op, mode, seed)
 			}
 		}
 	}

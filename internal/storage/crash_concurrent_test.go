@@ -15,8 +15,8 @@ import (
 )
 
 // TestCommit_SurvivesPowerCutDuringFlushAndSync cuts the power while the background goroutines run.
-// The file operations of commits, flushes and syncs then interleave in ways that a recorded run
-// never produces.
+// The file operations of commits, flushes and syncs then interleave in ways that
+// TestCommit_SurvivesPowerCut, which runs them in one goroutine, never produces.
 func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 400
@@ -32,7 +32,10 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	must(t, err)
 
 	w := storagetest.NewWorkload(77)
-	digests := []uint64{w.Digest()} // appended to before acked is raised; read only while no commit runs
+	// digests[n] is the state after n commits, and acked is the number of confirmed commits.
+	// commitUntil appends a digest before it raises acked. digests is read only while no commit
+	// runs.
+	digests := []uint64{w.Digest()}
 	var acked atomic.Int64
 	var batch []crashImage
 	for i := range images {
@@ -58,7 +61,7 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	}
 	s := env.Stats()
 	if s.Flushes < 5 || s.Syncs < 5 || s.Journals.Recycled == 0 {
-		t.Errorf("too little background activity during the commits: %+v", s)
+		t.Errorf("stats = %+v, want at least 5 flushes, 5 syncs and a recycled journal during the commits", s)
 	}
 	must(t, env.Close())
 }

@@ -124,14 +124,14 @@ func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 		_, err := storage.Open(opts)
 		newer, ok := errors.AsType[*storage.NewerFormatError](err)
 		if !ok || newer.Found != journal.Version+1 || newer.Readable != journal.Version {
-			t.Fatalf("ignoring invalid journals %v: got %v, want *NewerFormatError with both versions", ignore, err)
+			t.Fatalf("with IgnoreInvalidJournal = %v: got %v, want *NewerFormatError with both versions", ignore, err)
 		}
 		if fingerprintFiles(t, disk) != before {
 			t.Error("the failed Open modified files")
 		}
 	}
-	// With the original hash restored, the record is recognized as a current one with a corrupt
-	// version field, so Open succeeds.
+	// With the original hash restored, the record is recognized as one of the current version whose
+	// version field is corrupt. An invalid last record looks like a torn write, so Open succeeds.
 	disk.Corrupt(lastJournal, func(b []byte) []byte { b[at+8]--; return b })
 	storagetest.Open(t, disk)
 }

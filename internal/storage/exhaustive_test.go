@@ -84,6 +84,8 @@ func shortRunOptions(disk *memfs.FS) storage.Options {
 	return opts
 }
 
+// compact closes the environment, compacts it, and reopens it. The low MaxUnflushedBytes makes the
+// transactions of the copy small; see smallBatchOptions.
 func (r *shortRun) compact() {
 	must(r.t, r.env.Close())
 	var parts []storage.Part
@@ -178,8 +180,8 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 			if testing.Short() && n > 1 && number%17 != 0 {
 				continue
 			}
-			i, r := playSequence(t, start, nthSequence(number, n)).cutPowerAtEachOp(sequenceName(nthSequence(number, n)))
-			images, replayed = images+i, replayed+r
+			sequenceImages, sequenceReplayed := playSequence(t, start, nthSequence(number, n)).cutPowerAtEachOp(sequenceName(nthSequence(number, n)))
+			images, replayed = images+sequenceImages, replayed+sequenceReplayed
 		}
 	}
 	t.Logf("%d crash images, %d with records to replay", images, replayed)
@@ -243,7 +245,7 @@ func (r *shortRun) cutPowerAtEachOp(name string) (images, replayed int) {
 				seeds = 1 // these modes are deterministic
 			}
 			for seed := range seeds {
-				name := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
+				name := fmt.Sprintf("%s: power cut at operation %d, crash mode %v, image %d", name, op, mode, seed)
 				replayed += r.checkRecovery(name, r.disk.CrashAt(op, mode, uint64(op)*2+seed), r.allowedStates(op))
 				images++
 			}

@@ -45,8 +45,9 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	_, _ = rand.Read(marker)
 	_, _ = rand.Read(key)
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestEncrypted_IdleProcessHasNothingInClear$", "-test.v")
-	// A signal that interrupts a copy leaves the registers in the signal handler's frame, where
-	// they cannot be wiped. The runtime uses signals for preemption, so turn that off.
+	// If a signal interrupts the copying of plaintext or of the key, the registers that hold it are
+	// saved in the signal handler's frame, where they cannot be wiped. The runtime uses signals for
+	// preemption, so turn that off.
 	child.Env = append(os.Environ(), idleDirEnv+"="+t.TempDir(), "GODEBUG=asyncpreemptoff=1")
 	in, err := child.StdinPipe()
 	must(t, err)
@@ -66,7 +67,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	problem = waitForLine(lines, "idle")
 	for name, pattern := range map[string][]byte{"text": marker, "key": key} {
 		if hits := countInMemory(t, child.Process.Pid, pattern); problem != "" || hits > 0 {
-			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, problem)
+			t.Errorf("%d memory locations of the idle process contain the %s, want none: %s", hits, name, problem)
 		}
 	}
 	must(t, in.Close())

@@ -28,16 +28,21 @@ func putCommand(id, changeVector string) object {
 	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": changeVector, "Document": object{"@metadata": object{"@collection": "Items"}}}
 }
 
+// deleteCommand returns a delete for a cluster-wide transaction. changeVector is the change vector
+// with which the document was loaded; "" deletes whichever version exists.
 func deleteCommand(id, changeVector string) object {
 	return object{"Type": "DELETE", "Id": id, "OriginalChangeVector": changeVector}
 }
 
-func compareExchangeCommand(key string, index uint64, value int) object {
-	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
+// compareExchangeCommand returns a write of a compare-exchange value for a cluster-wide
+// transaction. raftIndex is the Raft index of the value's last write; 0 means that the value is
+// expected to be new.
+func compareExchangeCommand(key string, raftIndex uint64, value int) object {
+	return object{"Type": "CompareExchangePUT", "Id": key, "Index": raftIndex, "Document": object{"Object": value}}
 }
 
 // runClusterTx runs a cluster-wide transaction, checks that the response has the status wantStatus,
-// and returns the transaction's index.
+// and returns the transaction's Raft index.
 func (n *testNode) runClusterTx(wantStatus int, database string, commands ...object) uint64 {
 	n.t.Helper()
 	status, response, err := n.request("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
@@ -48,7 +53,8 @@ func (n *testNode) runClusterTx(wantStatus int, database string, commands ...obj
 }
 
 // changeVector loads a document and returns its change vector. query is the document ID, optionally
-// followed by more URL parameters.
+// followed by more URL parameters. With txMode=ClusterWide, the server returns a change vector that
+// has the Raft index of the document's atomic guard.
 func (n *testNode) changeVector(database, query string) string {
 	n.t.Helper()
 	type document struct {
@@ -70,10 +76,10 @@ func (n *testNode) createWithGuards(database string) {
 	n.runClusterTx(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
 }
 
-// backUpOnce takes a backup of the given kind (see backupKinds) into folder, without a backup task.
-func (n *testNode) backUpOnce(database, kind, folder string) {
+// backUpOnce takes a backup of the given type (see backupTypes) into folder, without a backup task.
+func (n *testNode) backUpOnce(database, backupType, folder string) {
 	n.t.Helper()
-	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
+	request := object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}
 	n.awaitCompleted(database, n.mustRequest("POST", "/databases/"+database+"/admin/backup", request))
 }
 
@@ -89,7 +95,8 @@ func (n *testNode) wantGuards(database string) {
 	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/1", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/1", loaded))
 
-	// without txMode, as a query would return it: the vector has no entry for the guard's index
+	// The change vector that is loaded without txMode=ClusterWide, as a query would return it, must
+	// work too, although the server has not added the guard's Raft index to it.
 	loaded = n.changeVector(database, "items/2")
 	n.runClusterTx(http.StatusCreated, database, putCommand("items/2", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
@@ -97,22 +104,24 @@ func (n *testNode) wantGuards(database string) {
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
 }
 
+// The atomic guards work after a restore into another cluster. They also survive a backup of the
+// restored database, and a second restore that encrypts it.
 func TestRestore_KeepsAtomicGuards(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
 			from.createDatabase("Busy", 1, nil)
-			// make this cluster's Raft log longer, so that the guards' indexes are beyond the other
-			// cluster's log
+			// Make the Raft log of the source cluster longer, so that the guards' Raft indexes are
+			// beyond the end of the other cluster's log.
 			for i := range 50 {
 				from.runClusterTx(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
 			from.createWithGuards("Shop")
 			first, second := t.TempDir(), t.TempDir()
-			from.backUpOnce("Shop", kind, first)
+			from.backUpOnce("Shop", backupType, first)
 			to.restore("Copy", first, nil)
-			to.backUpOnce("Copy", kind, second)
+			to.backUpOnce("Copy", backupType, second)
 			to.wantGuards("Copy")
 			to.restore("Encrypted", second, object{"EncryptionKey": testKey(1)})
 			to.wantGuards("Encrypted")
@@ -164,14 +173,14 @@ func (n *testNode) importDump(database, dump string) {
 	must(n.t, err)
 	defer resp.Body.Close()
 	if response, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode >= 300 {
-		n.t.Fatalf("import: %d %s %v", resp.StatusCode, response, err)
+		n.t.Fatalf("import: got status %d, body %s, error %v; want success", resp.StatusCode, response, err)
 	}
 }
 
 // After a restore to any point in a continuous backup, the documents and the compare-exchange
-// values must reflect the same cluster-wide transactions. Each transaction adds a document and a
-// compare-exchange value, and overwrites a shared value. The points are given alternately as a time
-// and as a storage transaction.
+// values must reflect the same cluster-wide transactions. Each of those transactions adds a
+// document and a compare-exchange value, and overwrites the value "count". The restore points are
+// given alternately as a time and as the ID of a storage transaction.
 func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
@@ -188,7 +197,7 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			})
 			awaitShipped := func() {
 				last := uint64(n.db("Shop").Env().LastCommit().Tx)
-				await(t, "the log is shipped", func() bool {
+				await(t, "the backup has the journal up to the last commit", func() bool {
 					all := n.listRestorePoints(source).Databases
 					return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= last
 				})
@@ -196,11 +205,11 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			awaitShipped()
 			var points []object
 			var wants []backuptest.Contents
-			var index uint64
+			var countRaftIndex uint64
 			for i := range 6 {
 				n.mustRequest("PUT", "/databases/Shop/docs?id=orders%7C", object{})
-				index = n.runClusterTx(http.StatusCreated, "Shop",
-					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", index, i))
+				countRaftIndex = n.runClusterTx(http.StatusCreated, "Shop",
+					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", countRaftIndex, i))
 				point := object{"Transaction": n.db("Shop").Env().LastCommit().Tx}
 				if i%2 == 0 {
 					point = object{"PointInTime": time.Now().UTC()}
@@ -252,7 +261,7 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 // The nodes that had the Raft entry of a cluster-wide transaction are lost, but replication has
 // delivered its documents to the surviving node. After the cluster is recovered from that node,
 // those documents must have atomic guards. The test simulates the lost transaction by writing its
-// documents directly, with an index beyond the end of the Raft log.
+// documents directly, with a Raft index beyond the end of the log.
 func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

@@ -14,12 +14,13 @@ import (
 )
 
 // createShopWithBackup creates the database Shop with two users, one of which has an attachment, a
-// counter and a time series, and backs it up. It returns the request properties that identify the
-// backup.
-func createShopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
+// counter and a time series, and backs it up. backupType is "Snapshot" (a copy of the pages) or
+// "Backup" (a logical dump). If encrypted is true, both the database and the backup are encrypted.
+// It returns the request properties that identify the backup.
+func createShopWithBackup(n *testNode, backupType string, encrypted bool) (source object) {
 	n.t.Helper()
 	folder := n.t.TempDir()
-	source, definition := object{"BackupLocation": folder}, object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
+	source, definition := object{"BackupLocation": folder}, object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}
 	if key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32))); encrypted {
 		source["BackupEncryptionSettings"], definition["BackupEncryptionSettings"] = object{"Key": key}, object{"Key": key, "EncryptionMode": "UseProvidedKey"}
 	}
@@ -45,12 +46,16 @@ func withProperties(source, extra object) object {
 // existing database.
 const documentsPath = "/admin/restore/documents"
 
+// After the backup, users/1 is deleted and users/2 is overwritten; users/9 never exists. A preview
+// shows each document as it is in the backup and as it is now. A restore with OnlyMissing brings
+// back users/1 with its extensions, and keeps the newer users/2. A restore by ID then finds users/1
+// unchanged and restores users/2, whose newer version is saved as a revision.
 func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
-	for _, kind := range []string{"Snapshot", "Backup"} {
+	for _, backupType := range []string{"Snapshot", "Backup"} {
 		for name, encrypted := range map[string]bool{"plain": false, "encrypted": true} {
-			t.Run(kind+"/"+name, func(t *testing.T) {
+			t.Run(backupType+"/"+name, func(t *testing.T) {
 				n := startNode(t)
-				source := createShopWithBackup(n, kind, encrypted)
+				source := createShopWithBackup(n, backupType, encrypted)
 				n.mustRequest("DELETE", "/databases/Shop/docs?id=users/1", nil)
 				n.mustRequest("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Later","@metadata":{"@collection":"Users"}}`)
 
@@ -62,7 +67,7 @@ func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 					withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
-					t.Errorf("unexpected preview %s", got)
+					t.Errorf("preview = %s, want users/1 only in the backup, users/2 as Grace in the backup and as Later now, and users/9 in neither", got)
 				}
 				wantContains(t, n.mustRequest("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
 					`"Total":2`, "Ada", "Grace")
@@ -101,7 +106,7 @@ func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, object{"Continuous": true})
 	source := object{"BackupLocation": s.folder, "Ids": []string{"note"}, "Into": "Shop"}
 	awaitShipped := func(tx uint64) {
-		await(t, "the log is shipped", func() bool {
+		await(t, "the backup has the journal up to the required transaction", func() bool {
 			all := n.listRestorePoints(object{"BackupLocation": s.folder}).Databases
 			return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
 		})
@@ -116,11 +121,13 @@ func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 		`"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
 	result := decode[restoreResult](t, n.awaitCompleted("", n.mustRequest("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
 	if !result.Time.Equal(point.Time) || result.Transaction < uint64(point.Tx) {
-		t.Errorf("got %+v, want %+v", result, point)
+		t.Errorf("restore result = %+v, want the time of the commit %+v, and its transaction or a later one", result, point)
 	}
 	wantContains(t, n.mustRequest("GET", "/databases/Shop/docs?id=note", nil), "wanted")
 }
 
+// Malformed requests are refused at once. The operation starts and then fails if the collection is
+// misspelled, or if a byte in a file of the backup is damaged.
 func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	n := startNode(t)
 	source := createShopWithBackup(n, "Snapshot", false)
@@ -142,8 +149,8 @@ func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	wantContains(t, restoreOutcome("Users"), "Faulted", filepath.Base(parts[0]))
 }
 
-// While a restore is still copying the data, loading documents by ID already works, and gives the
-// same response as afterwards. Loads with includes, and writes, are refused.
+// While a restore is still copying the data, reading documents by ID already works, and gives the
+// same response as afterwards. Reads with includes, and writes, are refused.
 func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}

@@ -13,14 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
+// The retention policy keeps only one chain, which is a full backup with its incremental backups. A
+// second full backup, taken while a restore of the first is paused, must nevertheless not delete
+// the first. The next backup after the restore deletes it.
 func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
 			n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
 			defer proceed()
-			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
+			s := newShop(n, "Shop", t.TempDir(), backupType, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
 			s.backUp(true)
 			want := n.contents("Shop")
 			started := n.mustRequest("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
@@ -38,8 +41,8 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 	}
 }
 
-// The continuous backup is pinned to node B. While B is down, A's writes are in no backup, and A's
-// status must report that with the warning Unprotected.
+// The continuous backup is pinned to node B, so no other node takes it over. While B is down, A's
+// writes are in no backup, and A's status must report that with the warning Unprotected.
 func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -56,7 +59,9 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 		d, _ := state.Database("shop")
 		return !a.Server.Backups().SavedStatus(state, d).Tasks[0].Status.LastBackup.IsZero()
 	})
-	b.kill() // A loses its majority, so B is never marked as offline, but A still accepts writes
+	// Without B there is no Raft quorum, so the cluster state cannot mark B as offline. A still
+	// accepts document writes.
+	b.kill()
 	a.mustRequest("PUT", "/databases/shop/docs?id=a", "{}")
 	clockOffset.Store(int64(time.Hour))
 	status := a.mustRequest("GET", "/databases/shop/admin/backups", nil)
@@ -89,8 +94,8 @@ func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 }
 
 func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
-	for _, kind := range backupKinds {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range backupTypes {
+		t.Run(backupType, func(t *testing.T) {
 			t.Parallel()
 			n, folder := startNode(t), t.TempDir()
 			n.createDatabase("shop", 1, nil)
@@ -114,7 +119,7 @@ func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
 			// soon as it opens.
 			n.mustRequest("POST", "/databases/shop/admin/indexes/stop", nil)
 			n.mustRequest("PUT", "/databases/shop/docs?id=two", note)
-			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
+			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": backupType, "LocalSettings": object{"FolderPath": folder}}))
 			n.restore("copy", folder, nil)
 			wantResults("copy", 2)
 		})

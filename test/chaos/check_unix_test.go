@@ -16,7 +16,7 @@ import (
 
 // replicaContents holds the data of one replica.
 type replicaContents struct {
-	documents map[string]string // the value that the writer stored, by document ID
+	documents map[string]string // the field Written of each document, by ID; a writer sets it to the document's ID
 	counters  map[string]int
 	digest    string // hash of documents, change vectors and counters
 }
@@ -32,7 +32,7 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	var previous replicaContents
 	var members []string
 	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
-		if members, err = completeGroupMembers(t.Context(), c, 0, db); err != nil {
+		if members, err = membersIfGroupIsComplete(t.Context(), c, 0, db); err != nil {
 			return err
 		}
 		for i, tag := range members {
@@ -67,9 +67,10 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	}
 }
 
-// completeGroupMembers returns the members of a database. It returns an error unless the group has
-// the expected number of members, and no promotables or rehabs.
-func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
+// membersIfGroupIsComplete returns the tags of the members of the database db, as the given node
+// reports them. It returns an error unless the group has the expected number of members, and no
+// promotables or rehabs.
+func membersIfGroupIsComplete(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
 	}
@@ -78,7 +79,7 @@ func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db st
 	}
 	topology, want := record.Topology, map[string]int{nodes.Database: nodes.Count, movingDB: 2}[db]
 	if len(topology.Members) != want || len(topology.Promotables)+len(topology.Rehabs) > 0 {
-		return nil, fmt.Errorf("its group is %+v, want %d members", topology, want)
+		return nil, fmt.Errorf("its group is %+v, want %d members and no promotables or rehabs", topology, want)
 	}
 	return topology.Members, nil
 }
@@ -155,7 +156,8 @@ func (r replicaContents) check(writers []*writer) error {
 }
 
 // checkOwners checks that all nodes report the same owner for each task, and that the owner has
-// claimed the task, and is therefore the only node that runs it.
+// claimed the task, and is therefore the only node that runs it. In the response, Holder is the
+// node that has claimed the task. Each database must have at least its expiration task.
 func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 	var first map[string]string
 	for node := range nodes.Count {
@@ -176,7 +178,7 @@ func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 			first = owners
 		}
 		if len(owners) < len(databases) || !maps.Equal(owners, first) {
-			return fmt.Errorf("node A reports the owners %v, but node %s reports %v", first, nodes.Tag(node), owners)
+			return fmt.Errorf("node A reports the owners %v, and node %s reports %v; want the same owners, and a task for each database", first, nodes.Tag(node), owners)
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := repo.hasChanged(t.Context(), part{packages: []string{"./a"}}); err != nil || got != want {
-			t.Errorf("%s: got %v, %v, want %v", situation, got, err, want)
+			t.Errorf("%s: hasChanged() = %v, %v; want %v", situation, got, err, want)
 		}
 	}
 	write("go.mod", "module example.org/m\n\ngo 1.26\n")
@@ -87,6 +87,7 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 	check("a change to an imported package 23 hours before the last commit", true)
 }
 
+// The changed part c always comes first. The expected orders are listed for the rotations 0 to 3.
 func TestPrioritize_RotatesUnchangedParts(t *testing.T) {
 	all := []part{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
 	for rotation, want := range []string{"cabd", "cbda", "cdab", "cabd"} {

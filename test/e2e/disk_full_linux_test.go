@@ -14,7 +14,7 @@ const (
 	smallDiskSize = "64m"
 	// ackedBytesMax detects a server that acknowledges writes without storing them. No round can
 	// really store this much: random letters compress to about five eighths of their size at best,
-	// which is still more than smallDiskSize.
+	// and five eighths of ackedBytesMax is still more than smallDiskSize.
 	ackedBytesMax = 128 << 20
 	fillWriters   = 4
 	fillTimeout   = 60 * time.Second // far longer than filling takes
@@ -52,7 +52,7 @@ func TestServer_SurvivesFullDisk(t *testing.T) {
 	test.wantAllAcked(t)
 	test.server.kill()
 	if code, out := runBinary(t, "check", disk.dataDir()); code != 0 {
-		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
+		t.Errorf("check after %d rounds: exit code %d, want 0\n%s", rounds, code, out)
 	}
 	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", test.totalRefusals, test.recreated, test.longestResume)
 }
@@ -217,7 +217,7 @@ func wantDiskFull(t *testing.T, request string, resp httpResponse) {
 	}
 	resp.decode(t, &body)
 	if resp.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
-		t.Errorf("%s on a full disk: status %d, %s: %s", request, resp.status, body.Type, body.Message)
+		t.Errorf("%s on a full disk: got status %d, %s: %s; want status 500 and a DiskFullException that mentions the full disk", request, resp.status, body.Type, body.Message)
 	}
 }
 
@@ -244,7 +244,7 @@ func (f *diskFullTest) awaitWritesResume(t *testing.T, round int, scenario strin
 }
 
 // resolveUnacked checks that each write without a response is either complete or absent, and counts
-// the complete ones as acknowledged. It also checks that rejected writes are absent.
+// the complete ones as acknowledged. It also checks that refused writes are absent.
 func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.unanswered {
@@ -261,7 +261,7 @@ func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	}
 }
 
-// wantAllAcked checks every acknowledged document.
+// wantAllAcked checks that the server returns every acknowledged document with its value.
 func (f *diskFullTest) wantAllAcked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {
@@ -324,7 +324,7 @@ func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 			break
 		}
 		if state.Status != "InProgress" || time.Now().After(deadline) {
-			t.Fatalf("compaction on a full disk: %s: %s", state.Status, state.Result.Message)
+			t.Fatalf("compaction on a full disk is %s, want Completed: %s", state.Status, state.Result.Message)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

@@ -17,7 +17,7 @@ import (
 var skippedExamples = map[string]string{
 	"s3://":                  "needs S3; test/targets has it",
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
-	"cert acme":              "needs a certificate authority; the Pebble tests run it",
+	"cert acme":              "needs a certificate authority; the tests in acme_test.go run it",
 	"operation kill-query":   "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
 }
 
@@ -80,7 +80,8 @@ func collectExamples(t *testing.T, command string, inherited []string) (all []ex
 }
 
 // Every example in every help text succeeds. It runs against the server of "rookery demo" or, as
-// needed, against a cluster, a secured server, or the files of a stopped server.
+// needed, against a cluster, a secured server, or the files of a stopped server. The examples of
+// "man" are collected separately, because that command is hidden from the list of subcommands.
 func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -89,7 +90,7 @@ func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	}
 	scripts := append(collectExamples(t, "", nil), collectExamples(t, "man", nil)...)
 	if len(scripts) < 40 {
-		t.Fatalf("found the examples of only %d commands", len(scripts))
+		t.Fatalf("found the examples of %d commands, want at least 40", len(scripts))
 	}
 	for _, s := range scripts {
 		t.Run(strings.TrimSpace("rookery "+s.command), func(t *testing.T) {

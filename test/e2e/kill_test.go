@@ -64,7 +64,7 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
 	if code, out := runBinary(t, "check", dir); code != 0 {
-		t.Errorf("check after %d kills: exit code %d\n%s", loops, code, out)
+		t.Errorf("check after %d kills: exit code %d, want 0\n%s", loops, code, out)
 	}
 }
 
@@ -83,9 +83,9 @@ func newHistory() *writeHistory {
 	return &writeHistory{acked: map[string]string{}, inFlight: map[string]string{}, lastAcked: map[int]int{}, lastSent: map[int]int{}}
 }
 
-// writeUntilKilled runs the writers until the given number of writes is acknowledged, and then
-// kills the server while they are still writing.
-func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
+// writeUntilKilled runs the writers until acksBeforeKill writes are acknowledged, and then kills
+// the server while they are still writing.
+func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, acksBeforeKill int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -96,7 +96,7 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	for w := range killWriters {
 		writers.Go(func() {
 			for n := 0; h.write(ctx, t, s, loop, w, n); n++ {
-				if acked.Add(1) >= int64(writes) {
+				if acked.Add(1) >= int64(acksBeforeKill) {
 					once.Do(func() { close(killNow) })
 				}
 			}
@@ -106,7 +106,7 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	<-killNow
 	s.kill()
 	writers.Wait()
-	if got := acked.Load(); got < int64(writes) && !t.Failed() {
+	if got := acked.Load(); got < int64(acksBeforeKill) && !t.Failed() {
 		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.log())
 	}
 }
@@ -127,7 +127,7 @@ func (h *writeHistory) write(ctx context.Context, t *testing.T, s *server, loop,
 		return false
 	}
 	if resp.status != 201 {
-		t.Errorf("PUT %s: status %d: %s", id, resp.status, resp.body)
+		t.Errorf("PUT %s: status %d, want 201: %s", id, resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -152,7 +152,7 @@ func (h *writeHistory) writeBatch(ctx context.Context, t *testing.T, s *server, 
 		return false
 	}
 	if resp.status != 201 {
-		t.Errorf("POST bulk_docs: status %d: %s", resp.status, resp.body)
+		t.Errorf("POST bulk_docs: status %d, want 201: %s", resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -251,7 +251,7 @@ func loadValueFrom(t *testing.T, s *server, database, id string) (string, bool) 
 	var found struct{ Results []struct{ V string } }
 	resp.decode(t, &found)
 	if resp.status != 200 || len(found.Results) != 1 {
-		t.Fatalf("GET %s: status %d: %s", id, resp.status, resp.body)
+		t.Fatalf("GET %s: status %d, want 200 and one document: %s", id, resp.status, resp.body)
 	}
 	return found.Results[0].V, true
 }

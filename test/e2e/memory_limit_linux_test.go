@@ -91,10 +91,12 @@ func (s *server) processBytes(name string) int64 {
 }
 
 // importLoad runs writers that number their batches, and tracks which batches were acknowledged.
+// "Import" in this file means storing many documents through batch requests, not importing a file.
 type importLoad struct {
-	server        *server
-	ackedBatches  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
-	peakAnonymous atomic.Int64                // highest anonymous memory of the server so far, in bytes
+	server *server
+	// number of acknowledged batches per writer; batches are numbered from 0
+	ackedBatches  [importWriters]atomic.Int64
+	peakAnonymous atomic.Int64 // highest anonymous memory of the server so far, in bytes
 	// oomExits counts how often the server exited after its limit was lowered, and killed how often
 	// it survived and had to be killed.
 	oomExits, killed int
@@ -159,7 +161,7 @@ func (l *importLoad) putNextBatch(ctx context.Context, t *testing.T, w int, cras
 		return false
 	}
 	if err != nil || resp.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
+		t.Errorf("bulk_docs: error %v, status %d, want 201: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
 		return false
 	}
 	l.ackedBatches[w].Add(1)
@@ -181,13 +183,14 @@ func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 			return
 		}
 		if resp.status != 200 {
-			t.Errorf("GET %s while others write: status %d: %.300s", id, resp.status, resp.body)
+			t.Errorf("GET %s while others write: status %d, want 200: %.300s", id, resp.status, resp.body)
 		}
 	}
 }
 
-// starveMemory waits for a few more batches, lowers the server's memory limit below its usage, and
-// waits for it to exit. It kills a server that survives for oomTimeout.
+// starveMemory waits for 4 to 8 more batches, depending on round, so that the server fails at
+// different points. It then lowers the server's memory limit below its usage, and waits for it to
+// exit. It kills a server that survives for oomTimeout.
 func (l *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
 	for from := l.ackedDocuments(); l.ackedDocuments() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {
@@ -232,7 +235,7 @@ func (l *importLoad) wantAckedBatches(t *testing.T) {
 	l.server.mustRequest(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
 	got, acked := stats.CountOfDocuments, l.ackedDocuments()
 	if got < acked || got > acked+importWriters*importBatchDocs || got%importBatchDocs != 0 {
-		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, acked, importBatchDocs)
+		t.Errorf("%d documents are stored, want the %d acknowledged ones and at most one more batch per writer, in whole batches of %d", got, acked, importBatchDocs)
 	}
 }
 

@@ -63,8 +63,10 @@ func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) str
 	return string(output)
 }
 
-// kcat reads the records of the destination: a put, and a delete, which is a tombstone. The
-// consumer then reads these two records and a third, with the key "k", that kcat has produced.
+// kcat reads the records of the destination: a put, and a delete, which is a Kafka tombstone (a
+// record without a value). The consumer then reads these two records and a third, with the key "k",
+// that kcat has produced. The second message must be marked as a tombstone, and the third must have
+// its key.
 func TestKafka_InteroperatesWithKcat(t *testing.T) {
 	broker := startKafka(t)
 	o := kafkaOptions(broker, "compression.type=zstd")
@@ -75,11 +77,11 @@ func TestKafka_InteroperatesWithKcat(t *testing.T) {
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
 `
 	if got := kcat(t, broker, "", "-C", "-e", "-Z", "-f", `%k %s %h\n`); got != want {
-		t.Errorf("kcat read unexpected records:\n%s", got)
+		t.Errorf("kcat read these records, want a put of orders/1 and a delete of orders/2 with the headers in the constant want:\n%s", got)
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
 	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
-		t.Errorf("got %+v, want the second message or change, and only that one, to be a tombstone or refused", got)
+		t.Errorf("messages = %+v, want the second to be a tombstone and the third to have key k", got)
 	}
 }
 
@@ -105,10 +107,10 @@ func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
 }
 
-// A consumer sees no record of a batch that failed, not even those for the topic "t". A missing
-// topic whose name the script computed ("computed") is the fault of the document, which is refused.
-// A missing topic that the script names literally ("absent", in Options.Targets) makes the
-// destination unavailable.
+// A consumer sees no record of a batch that failed, not even the records for the topic "t". A
+// missing topic whose name the script computed ("computed") is the fault of the document, so the
+// second change of that batch, and no other, is refused. A missing topic that the script names
+// literally ("absent", in Options.Targets) makes the destination unavailable.
 func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	broker := startKafka(t)
 	must(t, broker.CreateTopic("small", 1, map[string]string{"max.message.bytes": "1000"}))
@@ -119,7 +121,7 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 		"max.message.bytes")
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
 		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
-		t.Errorf("got %+v, want the second message or change, and only that one, to be a tombstone or refused", r)
+		t.Errorf("refusal = %+v, want only change 1 refused", r)
 	}
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
@@ -216,11 +218,11 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 }
 
 func TestKafka_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
-	settings, certificate := brokerTLS()
+	tlsConfig, certificate := brokerTLS()
 	mayRead := kfake.ACL{
 		Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true,
 	}
-	broker := startKafka(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
+	broker := startKafka(t, kfake.TLS(tlsConfig), kfake.EnableSASL(), kfake.EnableACLs(),
 		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"),
 		kfake.User("PLAIN", "reader", "hunter2", mayRead))
 	caOption := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))

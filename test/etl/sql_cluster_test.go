@@ -27,9 +27,11 @@ else {
 
 // Clients put, change and delete documents while the task's owner is killed twice. Documents with
 // the prefix "once/" are written only once, and go to an insert-only table, where a batch that is
-// loaded twice would leave duplicate rows.
+// loaded twice would leave duplicate rows. Each owner stores its term with the task's position in
+// the table rookery_position, so a new term there shows that another node has taken over.
 //
-// The document bad/1 violates a constraint, so it must be listed as a dead letter of the step Load.
+// The document bad/1 violates a constraint, so it must be listed as a dead letter, with "Load" as
+// the step of the ETL task at which it failed.
 func TestSQL_SurvivesKilledOwners(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {
@@ -47,7 +49,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				before := count()
 				outside.Await(t, "rows arrive", func() error {
 					if n := count(); n < before+200 {
-						return fmt.Errorf("there are only %d rows", n)
+						return fmt.Errorf("the table log has %d rows, want 200 more than before", n)
 					}
 					return nil
 				})
@@ -71,7 +73,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			outside.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
 				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
-					return fmt.Errorf("%v, %w", list, err)
+					return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", list, err)
 				}
 				return nil
 			})
@@ -140,7 +142,7 @@ func awaitTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	c.WaitUntil("the task has an owner", func() error {
 		var stats struct{ Results []struct{ Owner string } }
 		if err := c.Do(t.Context(), 0, "GET etl/stats?name=dw", nil, &stats); err != nil || len(stats.Results) != 1 || stats.Results[0].Owner == "" {
-			return fmt.Errorf("%v, %w", stats, err)
+			return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", stats, err)
 		}
 		owner = int(stats.Results[0].Owner[0] - 'A')
 		return nil

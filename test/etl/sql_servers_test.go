@@ -61,10 +61,11 @@ var (
 	}
 )
 
-// sqlIdentity returns the certificate for 127.0.0.1 that both servers use, and its key.
-var sqlIdentity = sync.OnceValues(newSQLIdentity)
+// sqlServerCertificate returns the certificate for 127.0.0.1 that both servers use, and its key, in
+// PEM format.
+var sqlServerCertificate = sync.OnceValues(newSelfSignedCertificate)
 
-func newSQLIdentity() (certificate, key string) {
+func newSelfSignedCertificate() (certificate, key string) {
 	private, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
 	c.Subject.CommonName = "test"
@@ -85,7 +86,7 @@ func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
 	mustRun(t, outside.Unprivileged(t, dir,
 		serverCommand(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
-	certificate, key := sqlIdentity()
+	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "data/server.crt", certificate)
 	writeServerFile(t, dir, "data/server.key", key)
 	writeServerFile(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
@@ -137,7 +138,7 @@ func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
 	mustRun(t, outside.Unprivileged(t, dir,
 		serverCommand(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
-	certificate, key := sqlIdentity()
+	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "server.crt", certificate)
 	writeServerFile(t, dir, "server.key", key)
 }
@@ -283,9 +284,11 @@ func (db *sqlDatabase) newDestination(o load.Options) load.Destination {
 // sqlOwner acts as an owner of the task, and numbers its batches.
 type sqlOwner struct {
 	load.Destination
-	t          *testing.T
+	t *testing.T
+	// checkpoint has the owner's term, and the number and the position of the last batch sent.
 	checkpoint load.Checkpoint
-	resume     load.Resume
+	// resume is the result of the last Begin.
+	resume load.Resume
 }
 
 // newOwner returns an owner of the task with the given term, on which begin has been called.

@@ -16,15 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
-// wantDrain requests the drain status of node tag from host. It checks whether the node is safe to
-// stop, and that the response contains texts.
-func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
+// wantDrain requests the drain status of the node with the given tag from host. It checks that
+// SafeToStop equals wantSafe, and that the response contains texts.
+func (c *testCluster) wantDrain(host, tag string, wantSafe bool, texts ...string) {
 	c.t.Helper()
 	body := c.mustDo(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
 	var progress membership.DrainProgress
 	must(c.t, json.Unmarshal([]byte(body), &progress))
-	if progress.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
-		c.t.Errorf("got %s, want SafeToStop %t and %q", body, safe, texts)
+	if progress.SafeToStop != wantSafe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+		c.t.Errorf("got %s, want SafeToStop %t and %q", body, wantSafe, texts)
 	}
 }
 
@@ -40,6 +40,9 @@ func (c *testCluster) wantMembers(name, want string) {
 // Draining prepares a node for being stopped. The node gives up the leadership, and moves to the
 // end of each group's members, so that clients prefer other nodes. It is not safe to stop while
 // clients still write to it, or while the other nodes would be left without a majority.
+//
+// The drain status also lists the node's databases. The state "OnlyHere" means that a database has
+// no member on another node.
 func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -78,6 +81,8 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	})
 }
 
+// With moveReplicas, draining also moves the node's replicas to other nodes. The disabled database
+// "two" cannot move, so the node is not safe to stop until that database is enabled.
 func TestDrain_MovesReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -112,6 +117,10 @@ func (c *testCluster) rebuild(host string) (join func() error) {
 	}
 }
 
+// "node replace" lets an empty node take the tag and the replicas of a lost one. It is refused
+// while the node is running, and may be requested twice. Each step of write adds a document and
+// stores the previous number of documents as the balance of accounts/1, so the final checks find
+// both lost inserts and a lost update.
 func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -149,7 +158,7 @@ func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 		write("a", 8)
 		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, documentCount))
 		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, documentCount-1))
-		if got := c.nodes["a"].Cluster().State(); got.Voters() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
+		if got := c.nodes["a"].Cluster().State(); got.VoterCount() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
 			t.Errorf("the nodes are %+v, and the members %v; want 3 voters and 3 members", got.Nodes, c.members("shop"))
 		}
 	})

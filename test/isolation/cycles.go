@@ -89,9 +89,9 @@ func (c *checker) findAcyclic() []bool {
 	return acyclic
 }
 
-// classifyCycle searches for a path that closes a cycle with the edge e, which leaves the
-// transaction from. It returns the kind of anomaly, and the path from e.to back to from, which is
-// nil if there is none.
+// classifyCycle searches for a path that closes a cycle with the edge e, which starts at the
+// transaction with the index source. It returns the kind of anomaly, and the path from e.to back to
+// source, which is nil if there is none.
 //
 // The kinds of edge in a cycle determine the anomaly, so the search allows as few kinds as possible
 // at first:
@@ -101,20 +101,20 @@ func (c *checker) findAcyclic() []bool {
 //     otherwise ReadSkew. If the single edge is a real-time edge, the anomaly is RealTime instead.
 //     If e is about a set and the path has no writeRead edge, it is Phantom.
 //   - Several readWrite edges: WriteSkew, or Phantom if one of them is about a set.
-func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
+func (c *checker) classifyCycle(source int, e edge) (Kind, []edge) {
 	if e.kind != readWrite {
-		if path := c.shortestPath(e.to, from, writeWrite); path != nil && e.kind == writeWrite {
+		if path := c.shortestPath(e.to, source, writeWrite); path != nil && e.kind == writeWrite {
 			return DirtyWrite, path
 		}
-		if path := c.shortestPath(e.to, from, writeWrite, writeRead); path != nil {
+		if path := c.shortestPath(e.to, source, writeWrite, writeRead); path != nil {
 			return DirtyRead, path
 		}
-		if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
+		if path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge); path != nil {
 			return RealTime, path
 		}
-		return "", nil // a cycle with an anti-dependency is found when the search starts at that edge
+		return "", nil // a cycle with a readWrite edge is found when the search starts at that edge
 	}
-	if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
+	if path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge); path != nil {
 		switch {
 		case path[0].kind == realTimeEdge && len(path) == 1:
 			return RealTime, path
@@ -125,7 +125,7 @@ func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 		}
 		return ReadSkew, path
 	}
-	path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge, readWrite)
+	path := c.shortestPath(e.to, source, writeWrite, writeRead, realTimeEdge, readWrite)
 	if isSet(e.key) || slices.ContainsFunc(path, func(e edge) bool { return e.kind == readWrite && isSet(e.key) }) {
 		return Phantom, path
 	}
@@ -135,7 +135,8 @@ func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 // shortestPath returns a shortest path that uses only the given kinds of edge, or nil if there is
 // none.
 func (c *checker) shortestPath(from, to int, kinds ...edgeKind) []edge {
-	// the edge by which each transaction was reached, reversed: its field to is the predecessor
+	// parent holds the edge by which each transaction was reached, reversed: edge.to is the
+	// predecessor on the path.
 	parent := map[int]edge{from: {}}
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]

@@ -18,6 +18,8 @@ func isError[E error](err error) bool {
 	return ok
 }
 
+// setKey is the key of a list that is stored as a set in every mode (see harness.isSet). Where the
+// tests need a second set, they use the key isolation.SetPrefix+"r".
 const setKey = isolation.SetPrefix + "s"
 
 // scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode
@@ -158,7 +160,7 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	}
 	for m, possibleByKind := range table {
 		if len(possibleByKind) != len(scenarios) {
-			t.Errorf("%s: %d anomalies, want %d", m, len(possibleByKind), len(scenarios))
+			t.Errorf("%s: the table has rows for %d anomalies, want %d", m, len(possibleByKind), len(scenarios))
 		}
 	}
 	return table
@@ -213,7 +215,7 @@ func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
 			}
 			t.Logf("%d transactions, %d of them aborted", len(h.history), aborted)
 			if aborted > len(h.history)*9/10 {
-				t.Error("too few transactions committed to prove anything")
+				t.Error("too few transactions committed to prove anything, want at least a tenth of them")
 			}
 		})
 	}

@@ -83,9 +83,11 @@ func (g *generator) idAndCollection() (id, collection string) {
 func pick[T any](source randomSource, choices ...T) T { return choices[source.IntN(len(choices))] }
 
 // documentText draws the JSON of a document, of random size. Its first property is always "n",
-// which the model of a patch relies on. If a document without a collection has an expiration or
-// refresh time, its metadata starts with the arbitrary property "own", because the text of each
-// time begins with a comma.
+// which the model of a patch relies on.
+//
+// The metadata may have the properties @expires and @refresh. scheduleProperty returns them with a
+// leading comma, so another property must precede them. That is @collection or, in a document
+// without a collection, the arbitrary property "own".
 func (g *generator) documentText(collection string) string {
 	pad := pick(g, 0, 3, 60, 60, 900, 9000)
 	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, g.IntN(1e6), strings.Repeat("lorem ", pad/6))
@@ -234,7 +236,7 @@ func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	return action{description: "reserve a HiLo range", cmd: cmd, apply: func(m *dbModel) error {
 		if cmd.Out.Low != m.hiLoMax+1 {
-			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLoMax)
+			return fmt.Errorf("the HiLo range is %+v, want a range that starts right after %d", cmd.Out, m.hiLoMax)
 		}
 		m.hiLoMax = cmd.Out.High
 		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLoMax), false)
@@ -276,6 +278,8 @@ func (g *generator) applyClusterTx() action {
 	}}
 }
 
+// collectionForID returns the collection of an ID that idAndCollection can draw. The first letter
+// of the ID determines it.
 func collectionForID(id string) string {
 	return map[byte]string{'u': "Users", 'o': "Orders", 'O': "Orders", 'x': docstore.EmptyCollection}[id[0]]
 }
@@ -283,8 +287,8 @@ func collectionForID(id string) string {
 func (g *generator) attachmentName() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
 // attachmentContent draws from a small set of contents, so that they often repeat. The longest one
-// exceeds the buffer of an upload, so part of it is written to the database before its command
-// runs.
+// exceeds the 4*bundle.ChunkBytes that database.Uploads reads into memory at a time, so part of it
+// is written to the database before its command runs.
 func (g *generator) attachmentContent() string {
 	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if g.IntN(20) == 0 {
@@ -354,10 +358,10 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 	if from == nil || to == nil {
 		return errMustFail
 	}
-	key, newKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
-	attachment, exists := from.attachments[key]
-	_, taken := to.attachments[newKey]
-	if move && from == to && key == newKey && in.Name != in.ToName {
+	fromNameKey, toNameKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
+	attachment, exists := from.attachments[fromNameKey]
+	_, taken := to.attachments[toNameKey]
+	if move && from == to && fromNameKey == toNameKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
 	if !exists || taken {
@@ -366,13 +370,13 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 	to.beginWrite()
 	if move {
 		from.beginWrite()
-		delete(from.attachments, key)
+		delete(from.attachments, fromNameKey)
 		if from != to {
 			m.endWrite(fromKey)
 		}
 	}
 	attachment.name = in.ToName
-	to.attachments[newKey] = attachment
+	to.attachments[toNameKey] = attachment
 	m.endWrite(toKey)
 	return nil
 }
@@ -400,7 +404,7 @@ func (g *generator) changeCounters() action {
 			applyCounterOp(d.counters, op)
 			total, ok := d.counters[op.Name]
 			if out := cmd.Out.Outcomes[i]; out.Exists != ok || ok && out.Total != total {
-				return fmt.Errorf("%+v: got %+v, want %d", op, out, total)
+				return fmt.Errorf("counter operation %+v: got %+v, want the total %d, and Exists only if the model has the counter", op, out, total)
 			}
 		}
 		if before != strings.Join(sortedKeys(d.counters), ",") {
@@ -421,10 +425,13 @@ func applyCounterOp(counters map[string]int64, op counter.Op) {
 	}
 }
 
+// minute is one minute in the unit of timeseries.Instant, which is milliseconds.
 const minute = timeseries.Instant(60_000)
 
-// seriesStart is a full hour, several hours before the first action, so that policies see both
-// expired entries and incomplete intervals.
+// seriesStart is the earliest timestamp of the drawn time series entries. It is exactly on the
+// hour, and about four hours before the generator's clock starts. The entries span 400 minutes, so
+// the time series policies (see levels) meet both entries that are past their retention and rollup
+// frames that have not ended yet.
 const seriesStart = timeseries.Instant(1_699_984_800_000)
 
 func (g *generator) timestamp() timeseries.Instant {
@@ -585,7 +592,9 @@ func (g *generator) patch() action {
 	}}
 }
 
-// batch draws several actions that run as one batch, sometimes with a read set.
+// batch draws several actions that run atomically as one database.Batch. Half of the batches have a
+// read set: a description of what the client has read, which makes the batch fail if any of it has
+// changed. See readSetChanged for the values of readKind.
 func (g *generator) batch() action {
 	cmd := &database.Batch{}
 	combined := action{cmd: cmd}

@@ -89,7 +89,8 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 	}
 }
 
-// expandPlaceholders fills in the values that differ from run to run.
+// expandPlaceholders returns a copy of settings with the values that differ from run to run filled
+// in: $D becomes dir, $PID the ID of the test's process, and $PORT a free port.
 func expandPlaceholders(t *testing.T, settings []setting, dir string) []setting {
 	t.Helper()
 	// The test connects to the address that the server prints, which is PublicServerUrl. That URL
@@ -159,7 +160,7 @@ func (s setting) describeMismatch(effective []effectiveSetting, source string) s
 	case s.kind == "acts" && !effective[i].Acts:
 		return "the setting no longer has an effect"
 	case effective[i].Source != source, effective[i].Value != s.value && effective[i].Value != "***":
-		return fmt.Sprintf("given %q, the server has %q from %s", s.value, effective[i].Value, effective[i].Source)
+		return fmt.Sprintf("passed %q, but the server reports %q from the source %s; want the same value, from the source that the subtest uses", s.value, effective[i].Value, effective[i].Source)
 	}
 	return ""
 }

@@ -42,7 +42,8 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 		_, err = file.WriteAt(hugeRun(at, i, doc), int64(at)*page.SizeBytes)
 		must(t, err)
 	}
-	largestRow := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // not a document; only its length matters
+	// 77 is not a known kind of row; only the length matters
+	largestRow := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100))
 	_, err = file.WriteAt(newOverflowRun(3<<18, largestRow), 3<<18*page.SizeBytes)
 	must(t, err)
 	must(t, file.Close())
@@ -55,7 +56,7 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
 	t.Logf("%.1f s, heap %d MB", report.ElapsedSeconds, mem.HeapSys>>20)
-	wantTexts(t, dir+"-out/"+salvage.DocumentsName, wantHashes)
+	wantDocumentHashes(t, dir+"-out/"+salvage.DocumentsName, wantHashes)
 }
 
 // hugeBody returns the JSON text of a document of about n bytes, whose content depends on seed.
@@ -92,9 +93,9 @@ func newOverflowRun(at page.No, value []byte) []byte {
 	return run
 }
 
-// wantTexts checks that for each of wantHashes, the dump in the named file has a document whose
-// first 100 MB have that hash. It removes the hashes that it finds from the map.
-func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
+// wantDocumentHashes checks that for each of wantHashes, the dump in the named file has a document
+// whose first 100 MB have that hash. It removes the hashes that it finds from the map.
+func wantDocumentHashes(t *testing.T, name string, wantHashes map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)
 	must(t, err)
@@ -109,6 +110,6 @@ func wantTexts(t *testing.T, name string, wantHashes map[uint64]bool) {
 		}
 	}
 	if len(wantHashes) > 0 {
-		t.Errorf("%d texts are missing or changed", len(wantHashes))
+		t.Errorf("%d of the huge documents are missing from the dump or changed, want none", len(wantHashes))
 	}
 }

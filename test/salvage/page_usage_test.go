@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// emptyPage returns an empty page of the given kind, written by transaction tx.
+// emptyPage returns an empty page of the given kind, written by transaction tx. owner identifies
+// the structure that the page belongs to, and is 0 if that is unknown.
 func emptyPage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)
@@ -105,7 +106,7 @@ func (o salvageResult) wantOnly(t *testing.T, name, liveID, deletedID string) {
 		if want == "" && len(got) == 0 || len(got) == 1 && got[want] != "" {
 			return
 		}
-		t.Errorf("%s: %s: got %.80v, want %q", name, file, got, want)
+		t.Errorf("%s: %s: got %.80v, want only the ID %q, or nothing if that is empty", name, file, got, want)
 	}
 	check("documents", liveID, o.documents)
 	check("possibly deleted", deletedID, o.deleted)

@@ -35,8 +35,8 @@ const dbName = "db"
 // dataDir is the data directory on the disk of each node.
 const dataDir = "data"
 
-// simulation is the simulated environment: a cluster with its network, its clients and the model.
-// Its goroutines run in one synctest bubble, on one CPU.
+// simulation is one simulated run: a cluster with its network, its clients and the model. Its
+// goroutines run in one synctest bubble, on one CPU.
 type simulation struct {
 	t    *testing.T
 	seed uint64
@@ -384,12 +384,14 @@ func (h traceHandler) WithAttrs(list []slog.Attr) slog.Handler {
 func (h traceHandler) WithGroup(string) slog.Handler { return h }
 
 // logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
-// twice.
+// twice. It also holds the seed's coverage counts, to which it adds the applied commands, and other
+// checks add what they have exercised.
 type logChecker struct {
-	mu        sync.Mutex
-	entries   map[uint64]string // the entry at each index
-	tickets   map[uint64]uint64 // the index at which each proposal was applied, by its ticket
-	coverage  map[string]int    // how often the seed has exercised each part of wantedCoverage
+	mu      sync.Mutex
+	entries map[uint64]string // a description of the entry at each index of the Raft log
+	// the Raft index at which each proposal was applied, by its unique cluster.Proposal.Ticket
+	tickets   map[uint64]uint64
+	coverage  map[string]int // how often the seed has exercised each part of wantedCoverage
 	clusterID string
 }
 
@@ -417,11 +419,11 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 	}
 	text := fmt.Sprintf("%d %s %s %v", applied.Term, applied.Command.Type(), command, applied.Err)
 	if previous, ok := c.entries[applied.Index]; ok && previous != text {
-		sim.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", applied.Index, text, proc.node.address, previous)
+		sim.t.Errorf("entry %d of the Raft log is\n%s\non %s, want what another node has applied:\n%s", applied.Index, text, proc.node.address, previous)
 	}
 	c.entries[applied.Index] = text
 	if previous, ok := c.tickets[applied.Ticket]; ok && previous != applied.Index {
-		sim.t.Errorf("one %s was applied at entry %d and at %d", applied.Command.Type(), previous, applied.Index)
+		sim.t.Errorf("a single proposal of %s was applied at the Raft indexes %d and %d, want it applied once", applied.Command.Type(), previous, applied.Index)
 	}
 	c.tickets[applied.Ticket] = applied.Index
 	if applied.Err == nil {

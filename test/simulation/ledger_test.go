@@ -70,9 +70,9 @@ func ledgerWrite(id string, version int) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Document: fmt.Appendf(nil, `{"v":%d,"@metadata":{"@collection":"Ledger"}}`, version)}
 }
 
-// save writes a document over the version with the change vector loadedVector, or creates it if
-// loadedVector is empty. It reports whether that was acknowledged, and if so checks that it was
-// applied.
+// save writes the document id with the number version in its field v. loadedVector is the change
+// vector that the client has loaded, or empty to create the document. save reports whether the
+// write was acknowledged, and if so checks that it was applied.
 func (s session) save(id string, version int, loadedVector string) bool {
 	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, loadedVector) {
 		return false
@@ -118,16 +118,19 @@ func (s session) checkAtomic(minLength int) {
 	}
 	for n := 1; n <= s.sim.model.ledgerLength; n++ {
 		if document, value := s.entryParts(n); document != (n <= head) || value != (n <= head) {
-			s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
+			s.sim.reportViolation(partialTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t; want both up to the end of the ledger, and neither after it",
 				s.database, head, n, document, value)
 		}
 	}
 }
 
 // checkGuards checks that the atomic guard of a document works, and changes or deletes the document
-// in doing so. Creating the document again must fail. Saving or deleting it at its current version
-// must succeed, and a further save over that same version must then fail. checkGuards does nothing
-// if the document does not exist.
+// in doing so. The guard is the compare-exchange value that records the document's last
+// cluster-wide write. Creating the document again must fail. Saving or deleting it with its current
+// change vector must succeed, and a further save with that same change vector must then fail. The
+// offsets 100, 200 and 300 only give each save a different v.
+//
+// checkGuards does nothing if the document does not exist.
 func (s session) checkGuards(id string) {
 	version, initialVector := s.load(id)
 	if initialVector == "" {
@@ -173,7 +176,7 @@ func (sim *simulation) restoreLedger(size int) {
 	randomSession().appendToLedger()
 
 	proc := randomSession().proc
-	sim.must("resume the node", proc.Membership().Resume(ctx, "", proc.NodeTag()))
+	sim.must("resume the node, which may have been drained", proc.Membership().Resume(ctx, "", proc.NodeTag()))
 	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, proc.NodeTag()))
 	sim.must("parse the backup task", err)
 	created, err := proc.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
@@ -290,14 +293,14 @@ func (sim *simulation) recoverCluster(size int) {
 	}
 	plan, err := server.RecoverCluster(options, true)
 	sim.must("recover the cluster", err)
-	sim.tracef("%s is recovered at index %d", survivor.address, plan.Index)
+	sim.tracef("%s is recovered at Raft index %d", survivor.address, plan.Index)
 	sim.log.reset()
 	survivor.start()
 
 	s := session{sim, survivor.current(), dbName}
 	for n := 1; n <= loggedLength; n++ {
 		if document, value := s.entryParts(n); !document || !value {
-			sim.reportViolation(partialTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
+			sim.reportViolation(partialTransaction, "of transaction %d, the survivor has: document %t, value %t; want both", n, document, value)
 		}
 	}
 	s.checkGuards(ledgerHead)

@@ -33,12 +33,14 @@ func (sim *simulation) nextTimestamp() time.Duration {
 	return sim.model.lastStamp
 }
 
+// beginOp returns an operation that begins now. group is valueRegisters or documentRegisters.
 func (c *client) beginOp(group string) histories.Op {
 	return histories.Op{
 		Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.sim.nextTimestamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.isFinal,
 	}
 }
 
+// record ends op now, with the given outcome, and appends it to the model's history.
 func (c *client) record(op histories.Op, outcome histories.Outcome) {
 	op.Node, op.End, op.Outcome = c.proc.node.address, c.sim.nextTimestamp(), outcome
 	c.sim.model.mu.Lock()
@@ -53,9 +55,12 @@ func (c *client) switchNode() {
 	}
 }
 
-// writeAndRecord sends a write and records it. If the write succeeds, it then reads on another
-// node. Most writes have a request ID, and are retried on a second node if they fail or their
-// response is lost.
+// writeAndRecord sends the write op by calling send, and records its outcome. send returns false if
+// the cluster has rejected the write because a register has changed since it was read. If the write
+// succeeds, writeAndRecord then calls read on a random node.
+//
+// Most writes have a request ID. They are retried on a random node if they fail, and sometimes also
+// if they succeed, as if the response had been lost.
 func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
 	requestID := ""
 	if c.rand.IntN(4) > 0 {
@@ -109,19 +114,20 @@ func readValueRegisters(c *client) error {
 }
 
 // writeValueRegister reads a compare-exchange value on the client's node, and replaces it, unless
-// another client changes it first.
+// another client changes it first. The write is conditional on loadedIndex, the Raft index of the
+// value's last change. The new value is the action's number plus one, so that it is unique and not 0.
 func writeValueRegister(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
-	var index uint64
+	var loadedIndex uint64
 	err := c.errOrDied(c.proc.Cluster().ViewValues(dbName, func(v *values.View) error {
 		found, _, err := v.Get(key)
-		index, op.Reads[key], op.Writes[key] = found.Index, parseRegister(found.Value), c.number+1
+		loadedIndex, op.Reads[key], op.Writes[key] = found.Index, parseRegister(found.Value), c.number+1
 		return err
 	}))
 	if err != nil {
 		return err
 	}
-	cmd, err := values.NewPutCompareExchange(dbName, key, index, fmt.Append(nil, op.Writes[key]), nil)
+	cmd, err := values.NewPutCompareExchange(dbName, key, loadedIndex, fmt.Append(nil, op.Writes[key]), nil)
 	if err != nil {
 		return err
 	}
@@ -179,15 +185,15 @@ func swapDocumentRegisters(c *client) error {
 	}
 	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
 		cmd := values.Transaction{Name: dbName}
-		var seen []string
+		var loadedVectors []string
 		for _, id := range sortedKeys(op.Writes) {
 			write := values.DocumentWrite{ID: id}
 			if op.Writes[id] != 0 {
 				write.Document = fmt.Appendf(nil, `{"Object":%d,"@metadata":{"@collection":"Decided"}}`, op.Writes[id])
 			}
-			cmd.Documents, seen = append(cmd.Documents, write), append(seen, vectors[id])
+			cmd.Documents, loadedVectors = append(cmd.Documents, write), append(loadedVectors, vectors[id])
 		}
-		_, _, err := c.proc.ClusterTx().Transact(ctx, requestID, cmd, seen)
+		_, _, err := c.proc.ClusterTx().Transact(ctx, requestID, cmd, loadedVectors)
 		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 			return false, nil
 		}

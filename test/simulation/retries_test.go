@@ -10,7 +10,9 @@ import (
 )
 
 // retryIncrement sends an increment to the client's node, and then again to a random node, as if
-// the response had been lost. It must be counted once.
+// the response had been lost. It must be counted once. Both attempts have the same receipt ID. The
+// second also lists the first node's tag in Idempotency.Tried, as a node that may have run the
+// batch already; LastWriter returns that node's own tag.
 func retryIncrement(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(1+c.rand.IntN(1000))
 	if !c.hasDocument(id) {
@@ -27,9 +29,9 @@ func retryIncrement(c *client) error {
 	return c.sim.model.trackIncrement(id, n, func() error {
 		err := c.runCommand(batch())
 		sleep(time.Duration(c.rand.IntN(50)) * time.Millisecond)
-		tag, _ := c.db.Store().LastWriter()
+		firstNodeTag, _ := c.db.Store().LastWriter()
 		next := c.sim.nodes[c.rand.IntN(len(c.sim.nodes))].current()
-		if db := next.db(c.ctx); db != nil && next.errOrDied(db.Do(c.ctx, batch(tag))) == nil {
+		if db := next.db(c.ctx); db != nil && next.errOrDied(db.Do(c.ctx, batch(firstNodeTag))) == nil {
 			return nil
 		}
 		return err

@@ -85,7 +85,7 @@ func (n *node) awaitOperation(databasePath string, response []byte) {
 		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
 	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
-		n.t.Fatalf("%s", response)
+		n.t.Fatalf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
 	}
 }
 
@@ -105,15 +105,18 @@ func (n *node) documents(database string) (entries []string) {
 	return entries
 }
 
+// A server backs up to all three targets, and is then lost with its data directory. A new server
+// must restore the database from each target. The backup type is "Snapshot" for a copy of the
+// database's pages, or "Backup" for a logical backup, which is an export.
 func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
-	for _, kind := range []string{"Snapshot", "Backup"} {
-		t.Run(kind, func(t *testing.T) {
+	for _, backupType := range []string{"Snapshot", "Backup"} {
+		t.Run(backupType, func(t *testing.T) {
 			s3, azure, sftp := s3Server.newDestination(t).S3, azureServer.newDestination(t).Azure, sftpServer.newDestination(t).SFTP
 			encryption := object{"EncryptionMode": "UseProvidedKey", "Key": base64.StdEncoding.EncodeToString(targettest.Random(1, 32))}
 			attachment := targettest.Random(2, objstore.PartBytesDefault+1000)
 			first := startNode(t)
 			first.backUp(object{
-				"Name": "offsite", "BackupType": kind, "Continuous": kind == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
+				"Name": "offsite", "BackupType": backupType, "Continuous": backupType == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
 				"BackupEncryptionSettings": encryption, "S3Settings": s3, "AzureSettings": azure, "SftpSettings": sftp,
 			}, attachment)
 			want := first.documents("Shop")
@@ -209,6 +212,6 @@ func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""
 	if response := startNode(t).mustRequest("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
-		t.Errorf("%s", response)
+		t.Errorf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
 	}
 }

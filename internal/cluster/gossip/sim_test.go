@@ -28,18 +28,20 @@ type sim struct {
 // node is a simulated node. The payload that it publishes consists of its label, which tests change
 // in order to watch it spread, paddingBytes zero bytes, and an 8-byte sequence number.
 type node struct {
-	id           uint64
-	table        *gossip.Table // nil while the node is down
-	clockOffset  time.Duration
-	label        string
-	paddingBytes int
-	partition    int       // nodes in different partitions cannot reach each other
-	members      []uint64  // the members as this node knows them
-	lastRound    time.Time // when it last started a round
-	sentBytes    int
-	starts       int
-	published    uint64            // number of payloads published
-	latestSeen   map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+	id             uint64
+	table          *gossip.Table // nil while the node is down
+	clockOffset    time.Duration
+	label          string
+	paddingBytes   int
+	partition      int       // nodes in different partitions cannot reach each other
+	members        []uint64  // the members as this node knows them
+	lastRound      time.Time // when it last started a round
+	roundSentBytes int
+	starts         int
+	published      uint64 // number of payloads published
+	// latestSeen holds the highest sequence number seen from each node, for checkOrder. It is nil,
+	// which turns that check off, unless a test sets it.
+	latestSeen map[uint64]uint64
 }
 
 type event struct {
@@ -100,7 +102,7 @@ func (s *sim) runRound(n *node, incarnation int) {
 	if n.table == nil || n.starts != incarnation {
 		return
 	}
-	n.sentBytes, n.lastRound = 0, s.now
+	n.roundSentBytes, n.lastRound = 0, s.now
 	n.published++
 	payload := binary.BigEndian.AppendUint64(append([]byte(n.label), make([]byte, n.paddingBytes)...), n.published)
 	for _, m := range n.table.Round(s.now.Add(n.clockOffset), payload, n.members) {
@@ -112,8 +114,8 @@ func (s *sim) runRound(n *node, incarnation int) {
 // post delivers data after a random delay, unless it is lost, and posts the response in the same
 // way.
 func (s *sim) post(from *node, to uint64, data []byte) {
-	from.sentBytes += len(data)
-	s.sentBytesMax = max(s.sentBytesMax, from.sentBytes)
+	from.roundSentBytes += len(data)
+	s.sentBytesMax = max(s.sentBytesMax, from.roundSentBytes)
 	for _, n := range s.nodes {
 		if n.id != to || s.rand.Float64() < s.lossRate {
 			continue
@@ -203,8 +205,8 @@ func (s *sim) divergence() string {
 	return ""
 }
 
-// remove removes a node. The other nodes learn of the removal at different times, as they would
-// from the log.
+// remove removes s.nodes[i] from the cluster. The other nodes learn of the removal at different
+// times, as they would from the Raft log.
 func (s *sim) remove(i int) {
 	removed := s.nodes[i]
 	removed.table = nil
@@ -302,16 +304,17 @@ func (s *sim) checkAges() {
 		}
 		for i, other := range s.nodes {
 			if off := publishedAt[other.id].Sub(other.lastRound); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
-				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.lastRound), off)
+				s.t.Errorf("node %d published %v ago, and its reported time is off by %v; want -12 to +4 rounds, or -2 to +4 if it is down", i, s.now.Sub(other.lastRound), off)
 				return
 			}
 		}
 	}
 }
 
-// If the statuses do not fit in the budget, all of them still spread, only more slowly. Each
-// payload has almost the maximum size; 20 bytes are left for its label and sequence number.
-func TestTable_SpreadsPayloadsBeyondBudget(t *testing.T) {
+// If the statuses are too large to be sent within one round's budget, all of them still spread,
+// only more slowly, and no node exceeds the budget. Each payload has almost the maximum size; 20
+// bytes are left for its label and sequence number.
+func TestTable_SpreadsLargePayloadsWithinBudget(t *testing.T) {
 	t.Parallel()
 	runWithSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()

@@ -37,8 +37,9 @@ type forwardReceiver struct {
 // of a member, because messages of an earlier session may arrive after messages of a later one.
 type proposer struct{ from, session uint64 }
 
-// forward sends p to the leader, and reports p as accepted in the current term. It reports false,
-// and does neither, if there is no leader or too many proposals are unacknowledged.
+// forward sends p to the leader, calls p.OnAccepted with the current term, and returns true. It
+// returns false, and does neither, if no other node is known to be the leader or too many proposals
+// are unacknowledged.
 func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 	leader, forwarder := status.Lead, &l.forwarder
 	if leader == raft.None || leader == l.id {
@@ -136,13 +137,13 @@ func (l *Log) receiveForwarded(message []byte) error {
 // leader can take proposals now. Otherwise it drops the proposal, which its sender resends unless
 // it was a duplicate. It returns the number that is expected now.
 func (l *Log) acceptForwarded(msg forwardMessage) uint64 {
-	accepted := &l.forwardReceiver
-	if accepted.term != msg.term {
-		*accepted = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
+	receiver := &l.forwardReceiver
+	if receiver.term != msg.term {
+		*receiver = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
 	}
 	key := proposer{msg.from, msg.session}
-	if msg.seq == accepted.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
-		accepted.next[key]++
+	if msg.seq == receiver.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
+		receiver.next[key]++
 	}
-	return accepted.next[key]
+	return receiver.next[key]
 }

@@ -105,7 +105,7 @@ func TestLog_LimitsInflightBytes(t *testing.T) {
 
 // A leader without a majority does not accumulate entries without limit. A proposal beyond the
 // limit waits, and is committed later.
-func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
+func TestLog_BlocksProposalBeyondUncommittedLimit(t *testing.T) {
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.UncommittedBytesMax = 1000 })
 	s.runWithoutFaults(60)
 	leader, others := s.leader()
@@ -113,7 +113,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	accepted := 0
 	for i := 0; !leader.log.HasBlockedProposal(); i++ {
 		if i == 10 {
-			t.Fatal("the leader accepted all proposals")
+			t.Fatal("the leader accepted 10 proposals, want one to be blocked by UncommittedBytesMax")
 		}
 		data := append(make([]byte, 400), fmt.Sprint(i)...)
 		leader.log.Propose(&raft.Proposal{Data: data, OnAccepted: func(_ uint64, err error) {
@@ -132,12 +132,13 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 		s.deliverAll()
 	}
 	if leader.log.HasBlockedProposal() || accepted != before+1 || len(leader.machine.Values) != accepted {
-		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
+		t.Errorf("%d accepted during the partition, %d in the end, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
 	}
 }
 
 // A member whose log lacks entries that it had acknowledged must stop, but must not crash the
-// process.
+// process. The test restarts a follower from a copy of its disk that predates one such entry. The
+// follower notices the loss when it receives the leader's next messages.
 func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.runWithoutFaults(60)

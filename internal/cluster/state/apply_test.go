@@ -50,7 +50,7 @@ func (f *fixture) applyWithRequestID(requestID string, cmd state.Command) state.
 		Index: f.state.Index + 1, Term: 2, Command: cmd, RequestID: requestID, At: noon,
 	})
 	if got := string(state.AppendState(nil, f.state)); got != before {
-		f.t.Fatalf("%#v changed the State it was applied to:\n%s\n%s", cmd, before, got)
+		f.t.Fatalf("%#v modified the State that it was applied to:\nbefore: %s\nafter: %s", cmd, before, got)
 	}
 	f.state = next
 	return r
@@ -154,7 +154,7 @@ func TestApply_CreateDatabaseRejectsInvalidInput(t *testing.T) {
 		t.Errorf("databases after the rejected commands = %q, want only Shop", got)
 	}
 	if fx.state.Index < 10 {
-		t.Errorf("index = %d, want at least 10: rejected commands must advance it", fx.state.Index)
+		t.Errorf("log index = %d, want at least 10: rejected commands must advance it", fx.state.Index)
 	}
 }
 
@@ -270,7 +270,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 		t.Errorf("outcomes = %v, %v, want %v", formatOutcomes(r), r.Err, want)
 	}
 	if got := fx.databaseNames(); got != "a* b c" {
-		t.Errorf("databases = %q, want a marked as being deleted", got)
+		t.Errorf("databases = %q, want a* b c, where * marks a database that is being deleted", got)
 	}
 	if _, ok := fx.state.Database("a"); ok {
 		t.Error("a database being deleted is still found")
@@ -282,8 +282,8 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	confirm := func(id, tag string) {
 		fx.mustApply(state.ConfirmDeletion{Name: "a", DatabaseID: id, Tag: tag})
 	}
-	confirm(id2, "A") // another database
-	confirm(id1, "B") // another node
+	confirm(id2, "A") // no effect: the ID of another database
+	confirm(id1, "B") // no effect: a node without a replica
 	if got := fx.databaseNames(); got != "a* b c" {
 		t.Errorf("databases = %q after confirmations that do not match, want a* b c", got)
 	}
@@ -361,6 +361,8 @@ func TestApply_PutSettingsReplaces(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, put("a", `[]`), fault.Invalid)
 }
 
+// The empty database name selects the server-wide configuration. The Etag of a configuration is the
+// log index of the put, whatever Etag the client sent: 3 for the first put and 4 for the second.
 func TestApply_PutClientConfiguration(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", "")
@@ -518,7 +520,7 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 		t.Errorf("first result %+v, retried result %+v, want equal results without an error", first, retried)
 	}
 	if fx.state.Index != 3 {
-		t.Errorf("index = %d, want 3", fx.state.Index)
+		t.Errorf("log index = %d, want 3: the retry must advance it too", fx.state.Index)
 	}
 	// A rejected request is not remembered: it had no effect, and may succeed later.
 	missing := state.SetLockMode{Names: []string{"b"}, Mode: state.Unlock}
@@ -535,9 +537,10 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	}
 }
 
-// A remembered request returns the index at which it was first applied, which is 2 for request 0. A
-// forgotten request is applied again, at a new index. Every call of apply advances the index, so in
-// the last check request n was first applied two entries before the latest.
+// A remembered request returns the log index at which it was first applied, which is 2 for request 0.
+// A forgotten request is applied again, at a new index. Every call of apply advances the index, so
+// in the last check, the request with the number requestsMax was first applied two entries before
+// the latest.
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const requestsMax = 1024
@@ -558,10 +561,13 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 		t.Error("the oldest request is still remembered beyond the limit")
 	}
 	if r := apply(requestsMax); r.Index != latest.Index-2 {
-		t.Errorf("the newest request was forgotten: index %d", r.Index)
+		t.Errorf("the retry of the newest request returned log index %d, want the index of its first attempt", r.Index)
 	}
 }
 
+// The record that clients read has every known property, with a default if none was put or if null
+// was put. Opaque properties come back exactly as they were put, without HTML escaping, rounding of
+// numbers or reordering.
 func TestDatabase_RecordHasAllProperties(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	given := `{"Sorters":{"S":{"Name":"S","Code":"a < b && \"c\""}},"UnusedDatabaseIds":["x"],"Big":12345678901234567890.5,"ä":{"z":1,"a":2},"RavenEtls":null}`

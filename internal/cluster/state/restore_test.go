@@ -20,7 +20,10 @@ func newRestoreFixture(t *testing.T) fixture {
 	return fx
 }
 
-func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
+// A restore stays in progress after a client puts a record that calls the database "Normal", and
+// after a FinishRestore with another database's ID or with more replicas than there are nodes.
+// AbandonRestore deletes the database, although its lock mode prevents deletes.
+func TestRestore_StaysInProgressUntilValidFinishOrAbandon(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
 	wantRejected[*state.RestoringError](t, fx.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
@@ -43,7 +46,7 @@ func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
 }
 
-func TestRestore_SoftDeleteOfPartialRestoreBecomesHard(t *testing.T) {
+func TestRestore_SoftDeleteOfUnfinishedRestoreBecomesHard(t *testing.T) {
 	fx := newRestoreFixture(t)
 	fx.mustApply(state.DeleteDatabases{Names: []string{"db"}})
 	for d := range fx.state.AllDatabases() {
@@ -53,6 +56,9 @@ func TestRestore_SoftDeleteOfPartialRestoreBecomesHard(t *testing.T) {
 	}
 }
 
+// The FinishRestore command lists four tasks to pause, and repeating it has no effect. ResumeTasks
+// resumes only the expiration task and the subscription "on": the subscription "off" was paused
+// already, and the subscription "gone" is deleted in between.
 func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 	fx := newRestoreFixture(t)
 	enabled, disabled, deleted := createSubscriptionCmd("on", ""), createSubscriptionCmd("off", ""), createSubscriptionCmd("gone", "")

@@ -15,11 +15,11 @@ type Refusal struct {
 	Reason string
 }
 
-// Refusals returns the recent refusals whose Number is greater than after, oldest first.
-func (e *Endpoint) Refusals(after uint64) []Refusal {
-	list, lost := e.refusals.Since(after, refusalsMax, nil)
+// Refusals returns the recent refusals whose Number is greater than afterNumber, oldest first.
+func (e *Endpoint) Refusals(afterNumber uint64) []Refusal {
+	list, lost := e.refusals.Since(afterNumber, refusalsMax, nil)
 	for i := range list {
-		list[i].Number = after + lost + uint64(i) + 1
+		list[i].Number = afterNumber + lost + uint64(i) + 1
 	}
 	return list
 }

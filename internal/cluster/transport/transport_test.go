@@ -86,7 +86,7 @@ func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*
 		_ = n.Serve(l) // returns when l is closed
 	}()
 	n.stop = sync.OnceFunc(func() {
-		_ = l.Close() // l is open, because stop runs only once
+		_ = l.Close() // cannot fail: l is still open, because stop runs only once
 		n.Close()
 		<-served
 	})
@@ -177,7 +177,7 @@ func TestDial_EchoesMessagesOfAnySize(t *testing.T) {
 		go func() { sent <- c.Send(7, body) }()
 		kind, echoed, err := c.Receive()
 		if err != nil || kind != 7 || !bytes.Equal(echoed, body) {
-			t.Fatalf("%d bytes came back as %d of kind %d: %v", size, len(echoed), kind, err)
+			t.Fatalf("%d bytes came back as %d bytes of kind %d (error: %v), want the same bytes with kind 7", size, len(echoed), kind, err)
 		}
 		if err := <-sent; err != nil {
 			t.Fatal(err)

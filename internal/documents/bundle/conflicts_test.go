@@ -137,10 +137,10 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 							conflicts++
 							wantConflictSeenAsChange(t, m.store, tx, id, want)
 							if !slices.Equal(got, want) || !inConflict || conflictErr.ID != id {
-								t.Fatalf("%s has versions %v, want %v; %v", id, got, want, err)
+								t.Fatalf("%s has versions %v, want %v; Get returned %v, want an *InConflictError with that ID", id, got, want, err)
 							}
 						case err != nil || ok == deleted[id] || ok && d.ChangeVector != want[0] || got != nil:
-							t.Fatalf("%s is %+v, %v, with versions %v, want %v", id, d, err, got, want)
+							t.Fatalf("Get(%s) = %+v, %v, with conflicting versions %v; want no conflict, and the change vector %v unless the model has a tombstone", id, d, err, got, want)
 						case ok:
 							documents++
 						}
@@ -173,7 +173,8 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 }
 
 // A put that resolves a conflict keeps the conflicting versions as revisions, unless the revision
-// policy for conflicts is disabled.
+// policy for conflicts is disabled. The first body is put locally, the second arrives as a
+// conflicting version from another replica, and the put of the third resolves the conflict.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
 		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
@@ -247,7 +248,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 		}
 		d, err := m.store.Put(tx, docstore.Put{ID: "a", Data: body})
 		if want := `["likes"]`; string(d.Extensions.Counters) != want || d.Flags&docstore.HasRevisions == 0 {
-			t.Errorf("got counters %s and flags %s, want %s, and revisions", d.Extensions.Counters, d.Flags, want)
+			t.Errorf("got counters %s and flags %s, want %s and the flag HasRevisions", d.Extensions.Counters, d.Flags, want)
 		}
 		return err
 	})
@@ -314,8 +315,10 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	}
 }
 
-// ByID yields documents in conflict in ID order among the others. Each appears as its main version,
-// here the local one, which the casing of the ID shows.
+// ByID yields documents in conflict in ID order among the others. Each is represented by one of its
+// versions (see docstore.MainVersion), here the local one, because the other is a delete. Most of
+// those deletes spell the ID in another casing, so the IDs in the result show which version was
+// chosen.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	m.open(t)

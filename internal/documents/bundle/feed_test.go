@@ -26,12 +26,11 @@ import (
 type feedReader struct {
 	env   *storage.Env
 	store *bundle.Store
-	// the number of versions that addConflict has made, which is the etag in the last one's change
-	// vector
-	incoming  int
-	position  int64                 // the etag of the last change read
-	read      map[int64]bundle.Kind // all changes read, by etag
-	documents map[string]bool       // the documents that exist according to the feed, by lower-case ID
+	// the last etag of the simulated replica B, from which addConflict pretends to receive versions
+	remoteEtag int
+	position   int64                 // the etag of the last change read
+	read       map[int64]bundle.Kind // all changes read, by etag
+	documents  map[string]bool       // the documents that exist according to the feed, by lower-case ID
 }
 
 var feedIDs = rapid.SampledFrom([]string{"a", "ab", "B"})
@@ -76,10 +75,10 @@ func (f *feedReader) delete(t *rapid.T) {
 func (f *feedReader) addConflict(t *rapid.T) {
 	data, err := jsondoc.Parse([]byte(`{"N":1}`))
 	must(t, err)
-	f.incoming++
+	f.remoteEtag++
 	f.update(t, func(tx *storage.WriteTx) error {
 		_, err := f.store.AddConflict(tx, docstore.Version{Document: docstore.Document{
-			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.incoming),
+			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.remoteEtag),
 			LastModified: time.Unix(1e9, 0), Collection: "Users", Data: data,
 		}})
 		return err
@@ -160,8 +159,8 @@ func (f *feedReader) readBatch(t *rapid.T, limit int) {
 	}))
 }
 
-// track updates the set of existing documents. Field 0 of a row is the lower-case ID, followed by a
-// zero byte for conflicts.
+// track updates the set of existing documents, which excludes documents in conflict. Field 0 of a
+// row is the lower-case ID, followed by a zero byte for conflicts.
 func (f *feedReader) track(c *bundle.Change) {
 	id := strings.TrimSuffix(string(c.Row.Field(0)), "\x00")
 	switch c.Kind {

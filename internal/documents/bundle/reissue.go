@@ -69,7 +69,8 @@ func (s *Store) nextReissueBatch(tx storage.Tx, end changevector.Entry, after, l
 	return items, last, nil
 }
 
-// reissue rewrites one row as a write of the current epoch.
+// reissue rewrites one row as a write of the current epoch. end is the last valid write of the
+// ended epoch, as in Fork.
 func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
 	if !item.Kind.isExtensionRow() {
 		if err := s.reissueAttachments(tx, item.ID, end); err != nil {
@@ -91,12 +92,13 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	return s.applyExtensionRow(tx, item)
 }
 
-// reissueAttachments gives a change vector of the current epoch to each attachment of a document
-// that was written after end. With its old vector, a lost version of the document would seem to
-// have seen the attachment and deleted it; see mergeAttachments.
+// reissueAttachments gives a change vector of the current epoch to those attachments of a document
+// that the ended epoch wrote with an etag above end.Etag. A write that was lost in the rollback had
+// the same etag. If an attachment kept its old vector, a lost version of the document would
+// therefore seem to have seen the attachment and deleted it; see mergeAttachments.
 func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	key := foldID(id)
-	var reused []Attachment
+	var toReissue []Attachment
 	for a, err := range s.attachments.All(tx, key) {
 		if err != nil {
 			return err
@@ -106,14 +108,15 @@ func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevec
 			return err
 		}
 		if vector.Etag(end.Tag, end.DatabaseID) > end.Etag {
-			reused = append(reused, a)
+			toReissue = append(toReissue, a)
 		}
 	}
-	// Put releases the reference of the row that it replaces, so each new row needs its own.
-	if err := s.retainEach(tx, reused); err != nil {
+	// s.attachments.Put releases the content reference of the row that it replaces, so each new row
+	// needs a reference of its own.
+	if err := s.addContentRefs(tx, toReissue); err != nil {
 		return err
 	}
-	for _, a := range reused {
+	for _, a := range toReissue {
 		etag, vector, err := s.AllocateEtag(tx)
 		if err != nil {
 			return err

@@ -63,8 +63,9 @@ func (r *replica) putInCollection(t rapid.TB, id, collection string, n int) {
 	})
 }
 
-// Replicas end up with the same revisions, wherever they were written or removed, regardless of
-// reordering and repeats.
+// Replicas end up with the same revisions, wherever they were written or removed, even if the
+// replicated items are delivered out of order or repeatedly. A revision that was removed does not
+// reappear.
 func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	collectionByID := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -127,44 +128,47 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	})
 }
 
-// A removed revision stays removed on every replica, even if older items are delivered again. The
-// record of a removal is purged only once it is settled: the first purge at the end removes
-// nothing, and the second, after AdvanceSettled, removes the records for documents "a" and "b".
+// A removed revision stays removed on every replica, even if older items are delivered again.
+// Document "a" loses one revision explicitly, and document "b" loses its revisions when it is
+// deleted.
+//
+// The record of a removal is purged only once it is settled: the first PurgeTombstones at the end
+// removes no record, and the second, after AdvanceSettled, removes the records for both documents.
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)
-	a, b := replicas[0], replicas[2]
-	a.putInCollection(t, "a", "Kept", 1)
-	a.putInCollection(t, "a", "Kept", 2)
-	a.putInCollection(t, "b", "Purged", 1)
-	staleItems := a.feed(t, 0)
+	remover, receiver := replicas[0], replicas[2]
+	remover.putInCollection(t, "a", "Kept", 1)
+	remover.putInCollection(t, "a", "Kept", 2)
+	remover.putInCollection(t, "b", "Purged", 1)
+	staleItems := remover.feed(t, 0)
 	converge(t, replicas)
-	a.removeRevisions(t, "a", 1)
-	a.delete(t, "b")
+	remover.removeRevisions(t, "a", 1)
+	remover.delete(t, "b")
 	for _, item := range staleItems {
-		a.apply(t, item)
+		remover.apply(t, item)
 	}
 	converge(t, replicas)
 	for _, r := range replicas {
-		if kept, purged := len(r.revisions(t, "a")), len(r.revisions(t, "b")); kept != 1 || purged != 0 {
-			t.Errorf("document a has %d revisions and document b has %d, want 1 and 0", kept, purged)
+		if revisionsOfA, revisionsOfB := len(r.revisions(t, "a")), len(r.revisions(t, "b")); revisionsOfA != 1 || revisionsOfB != 0 {
+			t.Errorf("document a has %d revisions and document b has %d, want 1 and 0", revisionsOfA, revisionsOfB)
 		}
 		r.check(t)
 	}
 	var known changevector.Vector
-	a.view(t, func(tx *storage.ReadTx) {
+	remover.view(t, func(tx *storage.ReadTx) {
 		var err error
-		if known, err = a.store.KnownVector(tx); err != nil {
+		if known, err = remover.store.KnownVector(tx); err != nil {
 			t.Fatal(err)
 		}
 	})
-	b.update(t, func(tx *storage.WriteTx) error {
+	receiver.update(t, func(tx *storage.WriteTx) error {
 		for _, want := range []int{0, 2} {
-			counts, err := b.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
+			counts, err := receiver.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
 			if err != nil || counts.RemovedRevisions != want {
 				t.Errorf("purged %d removal records, want %d; %v", counts.RemovedRevisions, want, err)
 			}
-			if err := b.store.AdvanceSettled(tx, known); err != nil {
+			if err := receiver.store.AdvanceSettled(tx, known); err != nil {
 				return err
 			}
 		}

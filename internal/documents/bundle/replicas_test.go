@@ -214,8 +214,9 @@ func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 	return lists
 }
 
-// Replicas end up with the same counters and counter lists, regardless of reordering and repeats.
-// The final puts recreate deleted documents, so that hidden counters are compared too.
+// Replicas end up with the same counters and counter lists, even if the replicated items are
+// delivered out of order or repeatedly. The final puts recreate deleted documents, so that hidden
+// counters are compared too.
 func TestReplicas_AgreeOnCounters(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -296,35 +297,35 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	}
 }
 
-// A merge is not a write: the counter group's change vector is the merge of both vectors, and the
-// document keeps the vector of its last write. Only a later local write adds an entry for the
-// receiving replica.
+// Applying replicated counters does not count as a write of the receiving replica. There, the
+// counter group and the document get the same change vectors as on the sender. Only a later local
+// write adds an entry for the receiving replica.
 func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]
 	for _, r := range replicas {
 		r.put(t, "users/1")
 	}
-	vectors := func(r *replica) (group, document string) {
+	vectors := func(r *replica) (groupVector, documentVector string) {
 		r.view(t, func(tx *storage.ReadTx) {
 			c, _, _ := r.store.Counter(tx, "users/1", "x")
 			d, _, _ := r.store.Get(tx, "users/1")
-			group, document = c.ChangeVector, d.ChangeVector
+			groupVector, documentVector = c.ChangeVector, d.ChangeVector
 		})
-		return group, document
+		return groupVector, documentVector
 	}
 	converge(t, replicas)
 	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	sentGroup, document := vectors(a)
+	sentGroupVector, documentVector := vectors(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
 		t.Error("want the items to change the replica the first time only")
 	}
-	if group, got := vectors(b); group != sentGroup || got != document {
-		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", group, got, sentGroup, document)
+	if groupVector, got := vectors(b); groupVector != sentGroupVector || got != documentVector {
+		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", groupVector, got, sentGroupVector, documentVector)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	if got, _ := vectors(b); len(got) <= len(sentGroup) {
+	if got, _ := vectors(b); len(got) <= len(sentGroupVector) {
 		t.Errorf("vector after a local write = %s, want the replicated entry and a local one", got)
 	}
 }

@@ -38,7 +38,8 @@ type Item struct {
 	// Row holds data that depends on the kind. For a document it is the JSON array of its time
 	// series names, because their rows store the names only in lower case. For a revision it is the
 	// flags field of the stored row, which includes the extension lists. For a removed revision it
-	// is docstore.RemovedRevision.Scope, and for a receipt it is the write's number and response.
+	// is docstore.RemovedRevision.Scope. For a receipt it is the client's sequence number for the
+	// write (receipt.ID.Number) and the response.
 	Row []byte
 
 	external bool // the item comes from outside the group; see Receive
@@ -46,8 +47,9 @@ type Item struct {
 	sender docstore.Sender
 }
 
-// DropOrigin converts the item for a database that stores no origins. The time by which the item
-// ranks becomes its time, so that both databases choose the same winner of a conflict.
+// DropOrigin converts the item for a database that stores no origins. Conflicts are decided by the
+// time of the origin if there is one, so that time becomes the item's own time, and both databases
+// choose the same winner.
 func (item *Item) DropOrigin() {
 	if !item.Origin.IsZero() {
 		item.Ticks, item.Origin = item.Origin.Ticks, docstore.Origin{}
@@ -211,15 +213,17 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	return out, nil
 }
 
-// HasContent reports whether the content with the given hash is stored.
+// HasContent reports whether the content, that is, the bytes of an attachment, with the given hash
+// is stored.
 func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 	_, ok, err := s.blobs.Get(tx, h)
 	return ok, err
 }
 
-// RetainContents takes a reference to every content that the items need, so that all of them exist
-// until ReleaseContents. This is necessary because one batch may attach, delete and attach the same
-// content again. Attachments whose content is unavailable are returned in missing.
+// RetainContents takes a reference to the content of each attachment in items, so that all these
+// contents stay stored until ReleaseContents. This is necessary because one batch may attach,
+// delete and attach the same content again. Attachments whose content is unavailable are returned
+// in missing.
 func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents ContentLookup) (retained, missing []Attachment, err error) {
 	seen := map[blob.Hash]bool{}
 	for i := range items {
@@ -228,7 +232,7 @@ func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents Conte
 				continue
 			}
 			seen[a.Hash] = true
-			if _, ok, err := s.retain(tx, a.Hash, contents); err != nil {
+			if _, ok, err := s.addContentRef(tx, a.Hash, contents); err != nil {
 				return nil, nil, err
 			} else if ok {
 				retained = append(retained, a)
@@ -242,7 +246,7 @@ func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents Conte
 
 // ReleaseContents releases the references that RetainContents took.
 func (s *Store) ReleaseContents(tx *storage.WriteTx, retained []Attachment) error {
-	return s.releaseAll(tx, retained)
+	return s.releaseContentRefs(tx, retained)
 }
 
 // Apply stores an item from another replica, unless this replica already has it. settled is the
@@ -317,10 +321,10 @@ func (s *Store) applyWithAttachments(
 	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
 	var remote attachmentSet
-	if remote.list, _, err = s.retainAvailable(tx, item.Attachments, nil); err != nil {
+	if remote.list, _, err = s.addAvailableContentRefs(tx, item.Attachments, nil); err != nil {
 		return err
 	}
-	if err := s.retainEach(tx, local.list); err != nil {
+	if err := s.addContentRefs(tx, local.list); err != nil {
 		return err
 	}
 	in.Attachments = attachment.AppendList(nil, remote.list)
@@ -334,11 +338,11 @@ func (s *Store) applyWithAttachments(
 		}
 		merged = mergeAttachments(local, remote)
 	}
-	if err := s.retainEach(tx, merged); err != nil {
+	if err := s.addContentRefs(tx, merged); err != nil {
 		return err
 	}
 	// Turning a tombstone into a conflicting version drops the stored attachments. If a conflict is
-	// added, the merged attachments are therefore stored only after Apply.
+	// added, the merged attachments are therefore stored only after docstore.Store.Apply has run.
 	if plan.AddsConflict {
 		in.MergedAttachments = attachment.AppendList(nil, merged)
 	} else if !plan.Deleted {
@@ -356,11 +360,12 @@ func (s *Store) applyWithAttachments(
 			return err
 		}
 	}
-	return s.releaseAll(tx, append(local.list, remote.list...))
+	return s.releaseContentRefs(tx, append(local.list, remote.list...))
 }
 
-// retainEach takes one more reference to the content of each attachment.
-func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
+// addContentRefs takes one more reference to the content of each attachment. The contents must be
+// stored already.
+func (s *Store) addContentRefs(tx *storage.WriteTx, list []Attachment) error {
 	for _, a := range list {
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err

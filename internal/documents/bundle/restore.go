@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ContentLookup returns the upload that holds the content of an imported or replicated attachment.
-// It returns false if that content was not received.
+// ContentLookup finds the content, that is, the bytes, of an imported or replicated attachment. It
+// returns them as an upload: chunks that have been written to the blob store, but are not yet a
+// blob that can be looked up by its hash. It returns false if that content was not received.
 type ContentLookup func(h blob.Hash) (Content, bool)
 
 // RestoredDocument is a document from another database or a dump, with its attachments.
@@ -36,7 +37,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 	}
 	key := foldID(in.Put.ID)
 	if !in.SkipAttachments {
-		if in.Attachments, missing, err = s.retainAvailable(tx, in.Attachments, in.Contents); err != nil {
+		if in.Attachments, missing, err = s.addAvailableContentRefs(tx, in.Attachments, in.Contents); err != nil {
 			return nil, err
 		}
 		same, err := s.hasSameAttachments(tx, key, in.Attachments)
@@ -44,7 +45,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 			same, err = s.IsStored(tx, in.Put)
 		}
 		if err != nil || same {
-			return missing, errors.Join(err, s.releaseAll(tx, in.Attachments))
+			return missing, errors.Join(err, s.releaseContentRefs(tx, in.Attachments))
 		}
 		if !in.Put.Restore.SkipRevision {
 			err = s.EnsureRevision(tx, in.Put.ID, false)
@@ -83,14 +84,15 @@ func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocumen
 	return err
 }
 
-// retainAvailable takes a reference to the content of each attachment. Attachments whose content is
-// unavailable are returned in missing.
-func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
+// addAvailableContentRefs takes a reference to the content of each attachment, and returns these
+// attachments in found. Attachments whose content is neither stored nor found by the ContentLookup
+// are returned in missing.
+func (s *Store) addAvailableContentRefs(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
 			return nil, nil, err
 		}
-		b, ok, err := s.retain(tx, a.Hash, contents)
+		b, ok, err := s.addContentRef(tx, a.Hash, contents)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -104,9 +106,10 @@ func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents
 	return found, missing, nil
 }
 
-// retain takes a reference to a content that is either stored or uploaded. An upload, which
-// contents finds, is finished and becomes a blob. retain returns false if the content is neither.
-func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
+// addContentRef takes a reference to the content with the hash h. If that content is not stored
+// yet, it calls the ContentLookup, which may be nil, and turns the resulting upload into a blob. It
+// returns false if there is no such upload either.
+func (s *Store) addContentRef(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
 	if _, exists, err := s.blobs.Get(tx, h); err != nil || exists {
 		if err != nil {
 			return blob.Blob{}, false, err
@@ -130,8 +133,8 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 	return b, err == nil, err
 }
 
-// releaseAll releases one reference to the content of each attachment.
-func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
+// releaseContentRefs releases one reference to the content of each attachment.
+func (s *Store) releaseContentRefs(tx *storage.WriteTx, list []Attachment) error {
 	s.mayHaveGarbage = s.mayHaveGarbage || len(list) > 0
 	for _, a := range list {
 		if err := s.blobs.Release(tx, a.Hash); err != nil {
@@ -200,7 +203,7 @@ func (s *Store) RestoreRevision(
 	if err != nil {
 		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Reason: "its @attachments are no list of attachments"}
 	}
-	if list, missing, err = s.retainAvailable(tx, list, contents); err != nil {
+	if list, missing, err = s.addAvailableContentRefs(tx, list, contents); err != nil {
 		return false, nil, err
 	}
 	in.Extensions.Attachments = attachment.AppendList(nil, list)
@@ -208,7 +211,7 @@ func (s *Store) RestoreRevision(
 	if err != nil {
 		return false, nil, err
 	}
-	return stored, missing, s.releaseAll(tx, list) // the revision has taken references of its own
+	return stored, missing, s.releaseContentRefs(tx, list) // the revision has taken references of its own
 }
 
 // RestoreSeries writes entries in the form in which another database stores them. They replace

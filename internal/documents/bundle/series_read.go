@@ -50,8 +50,8 @@ func ifDocumentExists[T any](s *Store, tx storage.Tx, key []byte, items iter.Seq
 	}
 }
 
-// SegmentsSince yields the segments of all time series that were written after the given etag; see
-// seriesstore.Store.Since.
+// SegmentsSince yields the segments, of all time series, that were written after the given etag;
+// see seriesstore.Store.Since. A segment is a row with consecutive entries of one series.
 func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.SegmentInfo, error] {
 	return s.series.Since(tx, after)
 }
@@ -73,9 +73,9 @@ func (s *Store) SeriesStats(tx storage.Tx) seriesstore.Stats { return s.series.S
 
 // seriesSnapshot returns the summary of a document's time series that a revision stores: a JSON
 // object with the number of entries and the first and last timestamp of each series, by name.
-func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
+func (s *Store) seriesSnapshot(tx storage.Tx, key []byte) ([]byte, error) {
 	list := []byte{}
-	for r, err := range s.series.Records(tx, document) {
+	for r, err := range s.series.Records(tx, key) {
 		if err != nil {
 			return nil, err
 		}

@@ -23,7 +23,7 @@ type Store struct {
 	series           *seriesstore.Store
 	blobs            *blob.Store
 	attachments      *attachment.Store
-	mayHaveGarbage   bool // see TakeReleased
+	mayHaveGarbage   bool // a write may have left unreferenced chunks in blobs; see TakeReleased
 	counters         *counter.Store
 	receipts         *receipt.Store
 	now              func() time.Time
@@ -43,7 +43,7 @@ func New(o Options) *Store {
 	o.Extensions = s
 	s.Store = docstore.New(o)
 	s.series = seriesstore.New(s.AllocateEtag)
-	s.counters.SetWriter(s.writerName)
+	s.counters.SetReplicaIDFunc(s.writerName)
 	return s
 }
 

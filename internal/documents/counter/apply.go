@@ -13,9 +13,9 @@ import (
 
 // entry is a decoded counter of a group.
 type entry struct {
-	name  string
-	key   []byte // the name in lower case
-	parts Parts
+	name       string
+	foldedName []byte // the name in lower case
+	parts      Parts
 }
 
 // Apply merges a group row from another replica. The caller must have validated the row with
@@ -47,7 +47,7 @@ func (s *Store) decodeEntries(r *table.Row) (list []entry, err error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entry{name: c.Name, key: fold(nil, c.Name), parts: c.Parts})
+		list = append(list, entry{name: c.Name, foldedName: fold(nil, c.Name), parts: c.Parts})
 	}
 	return list, nil
 }
@@ -65,11 +65,11 @@ type groupMerge struct {
 
 // load loads the group that covers the first counter in list, and returns how many counters at the
 // start of list that group covers. If the document has no group yet, that is all of them. document
-// is the lower-case ID followed by a zero byte, and list is sorted by key.
+// is the lower-case ID followed by a zero byte, and list is sorted by lower-case name.
 func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
-	row, ok, err := m.store.findGroup(m.tx, document, list[0].key)
+	row, ok, err := m.store.findGroup(m.tx, document, list[0].foldedName)
 	if err != nil || !ok {
 		return len(list), err
 	}
@@ -78,7 +78,7 @@ func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	}
 	w.firstName = bytes.Clone(row.Field(countrow.FieldFirst))
 	w.old = version{etag: rowEtag(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
-	next := append(slices.Concat(document, w.firstName), 0) // the smallest key after this group's
+	next := append(slices.Concat(document, w.firstName), 0) // the smallest row key after this group's
 	for row, err := range m.store.groups.Ascend(m.tx, "", next) {
 		if err != nil {
 			return 0, err
@@ -86,7 +86,7 @@ func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 		if !bytes.Equal(row.Field(countrow.FieldDocument), document) {
 			break
 		}
-		n, _ := slices.BinarySearchFunc(list, row.Field(countrow.FieldFirst), func(e entry, first []byte) int { return bytes.Compare(e.key, first) })
+		n, _ := slices.BinarySearchFunc(list, row.Field(countrow.FieldFirst), func(e entry, first []byte) int { return bytes.Compare(e.foldedName, first) })
 		return n, nil
 	}
 	return len(list), nil
@@ -124,11 +124,11 @@ func (m *groupMerge) mergeEntries(list []entry) (merged []entry, changed bool) {
 	old := m.old
 	merged = make([]entry, 0, len(old)+len(list))
 	for _, e := range list {
-		for len(old) > 0 && bytes.Compare(old[0].key, e.key) < 0 {
+		for len(old) > 0 && bytes.Compare(old[0].foldedName, e.foldedName) < 0 {
 			merged, old = append(merged, old[0]), old[1:]
 		}
 		var before entry
-		if len(old) > 0 && bytes.Equal(old[0].key, e.key) {
+		if len(old) > 0 && bytes.Equal(old[0].foldedName, e.foldedName) {
 			before, old = old[0], old[1:]
 			e.name, e.parts = mergeCounters(before.name, before.parts, e.name, e.parts)
 		}
@@ -155,17 +155,17 @@ func (m *groupMerge) addOutcome(before, after entry) {
 	}
 }
 
-// put stores entries as one group, or as several if they are too large for one. firstName is the
-// lowest name that they cover. Each group gets its own etag.
-func (m *groupMerge) put(firstName, entries []byte) error {
-	g := countrow.Group{Entries: entries}
-	if len(entries) > groupBytesMax {
+// put stores encodedCounters as one group, or as several if they are too large for one. firstName
+// is the lowest name that they cover. Each group gets its own etag.
+func (m *groupMerge) put(firstName, encodedCounters []byte) error {
+	g := countrow.Group{Entries: encodedCounters}
+	if len(encodedCounters) > groupBytesMax {
 		if middle := g.Middle(); middle > 0 {
-			if err := m.put(firstName, entries[:middle]); err != nil {
+			if err := m.put(firstName, encodedCounters[:middle]); err != nil {
 				return err
 			}
-			e, _, _ := countrow.NextEntry(entries[middle:])
-			return m.put(fold(nil, e.Name), entries[middle:])
+			e, _, _ := countrow.NextEntry(encodedCounters[middle:])
+			return m.put(fold(nil, e.Name), encodedCounters[middle:])
 		}
 	}
 	etag, ownVector, err := m.stamp()
@@ -179,12 +179,13 @@ func (m *groupMerge) put(firstName, entries []byte) error {
 			return err
 		}
 	}
-	return w.putGroup(m.store, m.tx, firstName, w.version, entries)
+	return w.putGroup(m.store, m.tx, firstName, w.version, encodedCounters)
 }
 
-// mergeCounters merges two versions of a counter, and returns its name and parts. If only one
-// version includes the other, the casing of its name wins, because the counter may have been
-// recreated. Otherwise the name that sorts first wins, so that all replicas agree.
+// mergeCounters merges two versions of a counter, and returns its name and parts. If one version is
+// strictly newer, that is, it has all additions and deletes of the other and more, the casing of
+// its name wins, because the counter may have been recreated. Otherwise the name that sorts first
+// wins, so that all replicas agree.
 func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts) {
 	merged := a.Merge(b)
 	aIncludesB, bIncludesA := slices.Equal(merged, a), slices.Equal(merged, b)
@@ -209,7 +210,7 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 		if !slices.ContainsFunc(list, func(e entry) bool { return e.parts.Live() }) {
 			continue
 		}
-		if err := w.stamp(stamp); err != nil {
+		if err := w.assignVersion(stamp); err != nil {
 			return err
 		}
 		w.group = countrow.Group{}
@@ -223,8 +224,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 	}
 }
 
-// loadNextGroup reads the first group of w.document at or after the key from, and sets w.firstName
-// and w.old from it. It returns the group's counters, or nil if there is no such group.
+// loadNextGroup reads the first group of w.document whose row key is not less than from, and sets
+// w.firstName and w.old from it. It returns the group's counters, or nil if there is no such group.
 func (s *Store) loadNextGroup(tx storage.Tx, w *groupWrite, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {
 		if err != nil || !bytes.Equal(row.Field(countrow.FieldDocument), w.document) {
@@ -254,9 +255,9 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	return ok, err
 }
 
-// PurgeDeleted removes the deleted counters of the document with the given lower-case ID. It does
-// nothing if any counter is live, which happens only if the document's delete had not seen that
-// counter.
+// PurgeDeleted removes the deleted counters of a deleted document, given its lower-case ID. It does
+// nothing if any counter is live, which happens only if the delete of the document had not seen
+// that counter.
 func (s *Store) PurgeDeleted(tx *storage.WriteTx, document []byte) error {
 	if has, err := s.Has(tx, document); err != nil || !has {
 		return err

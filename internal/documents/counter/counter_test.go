@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestStore_MatchesMap compares the counters of several documents with a map. It uses enough
-// counters to fill several groups.
+// TestStore_MatchesMap compares the counters of several documents with a map. One document ID is a
+// prefix of the others, so that their rows are neighbors in the table. The counter names are padded
+// to up to about 180 bytes, so that the counters fill several groups.
 func TestStore_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newReplica(t, "A-x")
@@ -39,7 +40,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				model[d][n] += v
 				out := r.mustDo(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.lastEtag {
-					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
+					t.Fatalf("document %q, counter %q: got outcome %+v; want Existed as in the model, and the model's total with the last etag (increment), or !Exists and Changed == Existed (delete)", d, n, out)
 				}
 				// Readers of the change feed find a change by the etag of its group, so the stored
 				// group must have the etag of this write.
@@ -61,7 +62,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				d, n := documentGen.Draw(t, "document"), nameGen.Draw(t, "name")
 				_, existed := model[d][n]
 				if out := r.mustDo(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
-					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
+					t.Fatalf("document %q, counter %q: got outcome %+v; want Existed as in the model, and the model's total with the last etag (increment), or !Exists and Changed == Existed (delete)", d, n, out)
 				}
 				delete(model[d], n)
 			},
@@ -148,9 +149,10 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.close(t)
 }
 
-// Invalid names and invalid parts are rejected before anything is written. The names are empty, not
-// UTF-8, and too long. The merges have no parts, a part whose First is after its Last, a delete
-// after the last addition, and parts that are not sorted.
+// Invalid names and invalid parts are rejected before anything is written. The first three
+// operations have an empty name, a name that is not UTF-8, and a name that is too long. The four
+// merges have, in turn, no parts, a part whose First is above its Last, a part whose Removed is
+// above its Last, and parts that are not sorted.
 func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	wantRejected := func(op counter.Op) {
@@ -196,8 +198,12 @@ func TestMerge_AgreesOnTheName(t *testing.T) {
 // FuzzDecodeGroup checks that decoding a group never panics, and that a group which has been
 // decoded and encoded once encodes to the same bytes again.
 func FuzzDecodeGroup(f *testing.F) {
-	f.Add([]byte("\x01\x03A-x\x0a\x05likes\x00\x01\x00\x02\x00"))
-	f.Add([]byte("\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x01\x02"))
+	for _, seed := range []string{"\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x00", "\x01\x03A-x\x0c\x05likes\x00\x01\x00\x02\x01\x02"} {
+		if _, ok := counter.ReencodeGroup([]byte(seed)); !ok {
+			f.Errorf("the seed %x does not decode", seed)
+		}
+		f.Add([]byte(seed))
+	}
 	f.Fuzz(func(t *testing.T, field []byte) {
 		encoded, ok := counter.ReencodeGroup(field)
 		if !ok {

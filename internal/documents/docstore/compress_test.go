@@ -33,7 +33,8 @@ func newCompressedFixture(t rapid.TB) *fixture {
 				return err
 			}
 		}
-		tree, err := tx.WriteTree("samples") // training ignores a transaction that changes nothing
+		// a dummy write, because training ignores a transaction that changes nothing
+		tree, err := tx.WriteTree("samples")
 		if err != nil {
 			return err
 		}
@@ -236,7 +237,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	recovered := o.measureRatio()
 	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", initial, drifted, recovered)
 	if initial < 2 || drifted > 0.7*initial || recovered < 0.85*initial {
-		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", initial, drifted, recovered)
+		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, then at most 0.7 times the initial ratio, then at least 0.85 times", initial, drifted, recovered)
 	}
 	o.Reopen(t)
 	o.newStore(2)
@@ -252,7 +253,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	})
 	clear(o.texts)
 	o.Era = 2
-	o.train() // the orders that train writes use the second dictionary, which therefore stays
+	o.train() // this call writes new orders with the second dictionary, so that dictionary is not removed
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{2, 3}) {
 		t.Errorf("dictionaries = %d after deleting all documents that use the first, want [2 3]", ids)
 	}

@@ -8,12 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Departures are purged collection by collection, so a newer one may be purged before an older one.
-// A reader at an etag before any purged departure must still see the collection as changed.
+// A departure records that a document has left a collection without leaving a tombstone there (see
+// departures.go). Departures are purged collection by collection, so a newer one may be purged
+// before an older one. The store remembers the etag up to which it may have purged
+// (Store.PurgedEtag), and CollectionChanged must report true for any earlier etag.
 //
-// Here the first purge removes only the departure from A (etag 6), which sorts first. The second
-// removes the departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at
-// etag 4 has missed a departure.
+// The arguments of purge are the highest etag to purge and a limit on the number of removals. The
+// first call removes only the departure from A (etag 6), which sorts first. The second removes the
+// departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at etag 4 has
+// missed a departure.
 func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -45,7 +48,7 @@ func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	purge(3, 9)
 	f.MustView(t, func(tx storage.Tx) {
 		if changed, err := f.store.ChangeFeed().CollectionChanged(tx, "A", 4); !changed || err != nil {
-			t.Errorf("CollectionChanged missed a purged departure: %v", err)
+			t.Errorf("CollectionChanged of A since etag 4 is false or failed (error %v), want true, because a later departure was purged", err)
 		}
 	})
 }

@@ -12,20 +12,20 @@ import (
 // when it loses against a later one. The bodies are identical. The flags and extension lists are
 // merged, so that all replicas end up with the same single revision.
 
-// mergeRevision merges the stored revision into in: the union of the flags, and of each extension
-// list the one that is greater in byte order, so that all replicas agree. same is true if in adds
-// nothing. Otherwise the caller must replace the stored revision, whose key is replacedKey.
-func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
+// mergeRevision merges the stored revision into incoming. It unites the flags, and takes each
+// extension list from the side where it sorts higher, so that all replicas agree. same is true if
+// incoming adds nothing. Otherwise the caller must replace the stored row, at replacedKey.
+func mergeRevision(incoming *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
 	const ignored = docrow.HasExtensions | docrow.BeginsCommand
 	flags := docrow.AllFlags(field) &^ ignored
-	merged := in.Flags&^ignored | flags
+	merged := incoming.Flags&^ignored | flags
 	same = merged&^docrow.Late == flags&^docrow.Late
 	for _, list := range [...]struct{ given, stored *[]byte }{
-		{&in.Extensions.Attachments, &lists.Attachments},
-		{&in.Extensions.Counters, &lists.Counters},
-		{&in.Extensions.TimeSeries, &lists.TimeSeries},
+		{&incoming.Extensions.Attachments, &lists.Attachments},
+		{&incoming.Extensions.Counters, &lists.Counters},
+		{&incoming.Extensions.TimeSeries, &lists.TimeSeries},
 	} {
 		if bytes.Compare(*list.given, *list.stored) > 0 {
 			same = false
@@ -33,9 +33,9 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte,
 			*list.given = bytes.Clone(*list.stored)
 		}
 	}
-	// Late makes replication send the merged revision even to replicas that already know the writes
-	// in its change vector.
-	in.Flags = merged | docrow.Late
+	// The flag docrow.Late makes replication send the merged revision even to replicas that already
+	// know the writes in its change vector.
+	incoming.Flags = merged | docrow.Late
 	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }
 

@@ -120,13 +120,14 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 			described.Reason = "the file gives each cell its own type"
 		}
 	case described.Type == AutoType && stats.lateTypes == 1<<Text:
-		// The sample had no values, and all later ones became strings. Report the column as text,
-		// so that no change is suggested: if the user set the type to text, the only effect would
-		// be that the cell null becomes a string.
+		// The sample had no values, and all later cells became strings. Report the type as Text,
+		// like described.Suggested, so that the report suggests no change. Setting the type to text
+		// would gain nothing: its only effect would be that a cell with the word null becomes a
+		// string.
 		described.Type = Text
 	case described.Type == AutoType && stats.kinds&^noValue != 0:
 		described.Reason = "its first rows are empty"
-	case described.Type == Text && !c.isKey:
+	case described.Type == Text && !c.isIDOrCollection:
 		described.Reason = textReason(c)
 	}
 	return described
@@ -210,7 +211,7 @@ func (d *csvDecoder) columnNote(c *column) string {
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
 	case conv.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
-	case conv.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
+	case conv.typ == Text && !c.isIDOrCollection && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
 		(c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
 		notes = append(notes, "imported as text, because "+textReason(c))
 	}
@@ -246,7 +247,7 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as "+
 			"numbers: if they are dates, format the cells as dates and save the file again",
 			quote(stats.distinctCells[0]))
-	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
+	case c.givenType == AutoType && !c.isIDOrCollection && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
 	return ""
@@ -318,7 +319,8 @@ func suggestDateOrder(k cell.Kinds) string {
 }
 
 // strayCellsWarning returns a warning about a column of numbers or booleans that became text
-// because of a few other cells, or "".
+// because of stray cells of another kind, such as "n/a". It returns "" if there are no such cells,
+// or if they are more than half of the cells with a value.
 func strayCellsWarning(stats *columnStats) string {
 	for _, class := range []struct {
 		kinds cell.Kinds

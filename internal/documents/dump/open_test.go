@@ -74,7 +74,8 @@ func TestOpen_RejectsUnsupportedFormatsAndInvalidOptions(t *testing.T) {
 	}
 }
 
-// The order of members does not matter, and unknown members are skipped and reported.
+// The order of members does not matter, and unknown members are skipped and reported. The report
+// must have the BuildVersion 60002, and the four unknown members New, Compressed, n and s.
 func TestDump_ToleratesOtherMembers(t *testing.T) {
 	const file = `{"BuildVersion":60002,"New":{"x":["]}\"",{}]},"Indexes":[{"Name":"i"}],"Compressed":true,"Docs":null,` +
 		`"n":12.5,"s":"x","Docs":[{"a":1}],"DatabaseRecord":{"DatabaseName":"db"},"Identities":[],"DatabaseRecord":null,"Docs":[{"a":2}]}`
@@ -95,7 +96,7 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 		unknown = append(unknown, u.Name)
 	}
 	if report.BuildVersion != 60002 || report.UnknownCount != 4 || !cmp.Equal(unknown, []string{"New", "Compressed", "n", "s"}) {
-		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
+		t.Errorf("Report() = %+v, want BuildVersion 60002 and 4 unknown names: New, Compressed, n, s", report)
 	}
 	if at := report.Unknown[0].At; file[at.Off:at.Off+5] != `"New"` || at.Line != 1 || at.Col != at.Off+1 {
 		t.Errorf("the member New is reported at %s, want the position of its name", at)
@@ -105,6 +106,9 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 	}
 }
 
+// Items of unselected kinds are not parsed, so the invalid document is not a bad item. The report
+// must count two skipped documents, one skipped database record, one index definition that was
+// read, and no bad items.
 func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	const file = `{"BuildVersion":1,"Docs":[{"a":1},{"a":tru}],"DatabaseRecord":{},"Indexes":[{"Name":"i"}]}`
 	r := open(t, strings.NewReader(file), dump.ReadOptions{Kinds: dump.KindsOf(dump.Indexes)})
@@ -114,7 +118,7 @@ func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	}
 	report := r.Report()
 	if report.Skipped[dump.Documents] != 2 || report.Skipped[dump.DatabaseRecord] != 1 || report.Read[dump.Indexes] != 1 || report.Bad != 0 {
-		t.Errorf("Report() = %+v, want the counts and names of the members and items in the file", report)
+		t.Errorf("Report() = %+v, want 2 documents and 1 database record skipped, 1 index read and Bad 0", report)
 	}
 }
 
@@ -158,7 +162,7 @@ func TestCSV_ConvertsCellsAndColumnPaths(t *testing.T) {
 		t.Helper()
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
-			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
+			t.Errorf("items of %q = %v, %v, want one item with text %s", file, got, err, want)
 		}
 	}
 	// IDs and collections go into the metadata, and dotted names become nested objects.
@@ -193,7 +197,7 @@ func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 	} {
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
-			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
+			t.Errorf("items read from %q = %v, %v, want only %s and no error", file, got, err, want)
 		}
 	}
 	if got, err := read(t, "sep=a,b\n1,2\n", dump.ReadOptions{Format: dump.CSV}); err != nil || len(got) != 1 || got[0].Text != `{"sep=a":1,"b":2}` {

@@ -15,10 +15,10 @@ import (
 type wrapping uint8
 
 const (
-	unwrapped wrapping = iota
-	psqlTable          // a header, a + at the end of each continued line, and a row count
-	copyText           // COPY: backslashes are doubled, and line breaks are \n
-	copyCSV            // COPY … CSV: each value is quoted, and its quotes are doubled
+	noWrapping wrapping = iota
+	psqlTable           // a header, a + at the end of each continued line, and a row count
+	copyText            // COPY: backslashes are doubled, and line breaks are \n
+	copyCSV             // COPY … CSV: each value is quoted, and its quotes are doubled
 )
 
 var wrappingNotes = [...]string{
@@ -52,7 +52,7 @@ func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 		}
 	}
 	if !hasPrefix(b, []byte("{")) && !hasPrefix(b, []byte("[")) {
-		return unwrapped, 0
+		return noWrapping, 0
 	}
 	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
 		if !isWellFormed(b) && isWellFormed(removeWrapping(psqlTable, b)) {
@@ -60,11 +60,11 @@ func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 		}
 	}
 	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
-		if !isWellFormed(b) && isCopyText(b) && isWellFormed(removeWrapping(copyText, b)) {
+		if !isWellFormed(b) && hasOnlyCopyEscapes(b) && isWellFormed(removeWrapping(copyText, b)) {
 			return copyText, 0
 		}
 	}
-	return unwrapped, 0
+	return noWrapping, 0
 }
 
 func isJSON(b []byte) bool {
@@ -72,9 +72,11 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// isWellFormed reports whether b is a sequence of objects or arrays of objects. If b has at least
-// half of sniffBytes, it may be only the start of the file, so its last object may be incomplete.
-// An incomplete object is not the last one if a later line of b starts another object.
+// isWellFormed reports whether b is a sequence of objects or arrays of objects.
+//
+// b may be only the first sniffBytes of the file, of which as little as half remains once a
+// wrapping is removed. If b is at least that long, its last object may therefore be incomplete. An
+// incomplete object is not the last one if a later line of b starts another object.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
 	for {
@@ -92,8 +94,8 @@ func isWellFormed(b []byte) bool {
 	}
 }
 
-// isCopyText reports whether all backslashes in b are escapes that COPY writes.
-func isCopyText(b []byte) bool {
+// hasOnlyCopyEscapes reports whether all backslashes in b are escapes that COPY writes.
+func hasOnlyCopyEscapes(b []byte) bool {
 	for i := 0; i+1 < len(b); i++ {
 		if b[i] != '\\' {
 			continue
@@ -221,10 +223,10 @@ func (r *Reader) unwrap() {
 		return
 	}
 	w, headerBytes := detectWrapping(b)
-	if w == unwrapped && r.opts.Origin == PostgreSQLCopy {
+	if w == noWrapping && r.opts.Origin == PostgreSQLCopy {
 		w = copyText
 	}
-	if w == unwrapped {
+	if w == noWrapping {
 		return
 	}
 	r.text.advance(headerBytes)

@@ -45,13 +45,13 @@ func TestHeader_MatchesStorageEngine(t *testing.T) {
 		h = other
 	}
 	if problem != "" || h.Tx != lastTx || h.NextPage == 0 || h.Env == [16]byte{} {
-		t.Errorf("got %+v, %q, want transaction %d", h, problem, lastTx)
+		t.Errorf("decoded %+v with problem %q, want no problem, transaction %d, and non-zero NextPage and Env", h, problem, lastTx)
 	}
 }
 
-// FuzzDecodeHeader checks that no input makes the decoder panic. A rejected input of the right
-// length is decoded again with a correct checksum, so that the fuzzer reaches the code after that
-// check.
+// FuzzDecodeHeader checks that no input makes the decoder panic. A rejected input with the length
+// of a header file, 4096 bytes, is decoded again with a correct checksum, so that the fuzzer
+// reaches the code after the checksum test.
 func FuzzDecodeHeader(f *testing.F) {
 	first, _, _ := writeHeaders(f)
 	f.Add(first)

@@ -27,7 +27,7 @@ func newBitmapPage(tx uint64, inUse ...page.No) []byte {
 }
 
 // newSectionHeader returns the header of a section of 8 pages, with the given number of initialized
-// data pages.
+// data pages. The payload has these two numbers at the offsets 0 and 2.
 func newSectionHeader(no page.No, tx uint64, initialized byte) []byte {
 	p := newPage(no, page.SectionHeader, tx, no)
 	page.Payload(p)[0], page.Payload(p)[2] = 8, initialized
@@ -35,8 +35,9 @@ func newSectionHeader(no page.No, tx uint64, initialized byte) []byte {
 }
 
 // Transaction 10 wrote the bitmap, which marks the pages 5 and 20 to 27 as in use. Transaction 8
-// wrote the header of the section at page 20. The arguments of leaf are the page's number and the
-// transaction that wrote it, and data also takes the header page of the section that owns the page.
+// wrote the header of the section at page 20. The page to classify comes from one of two helpers:
+// leafPage(no, tx) is a tree page that transaction tx wrote, and data(no, tx, owner) is a data page
+// of the section whose header is page owner. A nil page is damaged.
 func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	wantUsage := func(name, want string, seen [][]byte, no page.No, data []byte) {
 		t.Helper()
@@ -45,15 +46,15 @@ func TestUsageTracker_ClassifiesPages(t *testing.T) {
 		}
 	}
 	bitmap := [][]byte{newBitmapPage(10, 5, 20, 21, 22, 23, 24, 25, 26, 27)}
-	leaf := func(no page.No, tx uint64) []byte { return newPage(no, page.Leaf, tx, 0) }
+	leafPage := func(no page.No, tx uint64) []byte { return newPage(no, page.Leaf, tx, 0) }
 	wantUsage("before the first page", "unused", nil, 1, nil)
-	wantUsage("allocated", "in use", bitmap, 5, leaf(5, 3))
-	wantUsage("free", "unused", bitmap, 6, leaf(6, 3))
-	wantUsage("free as of an older bitmap", "unknown", bitmap, 6, leaf(6, 11))
+	wantUsage("allocated", "in use", bitmap, 5, leafPage(5, 3))
+	wantUsage("free", "unused", bitmap, 6, leafPage(6, 3))
+	wantUsage("free as of an older bitmap", "unknown", bitmap, 6, leafPage(6, 11))
 	wantUsage("free, damaged", "unused", bitmap, 6, nil)
 	wantUsage("allocated, damaged", "in use", bitmap, 5, nil)
-	wantUsage("no bitmap", "unknown", nil, 5, leaf(5, 3))
-	wantUsage("in the next span, whose bitmap is lost", "unknown", bitmap, 70_000, leaf(70_000, 3))
+	wantUsage("no bitmap", "unknown", nil, 5, leafPage(5, 3))
+	wantUsage("in the next span, whose bitmap is lost", "unknown", bitmap, 70_000, leafPage(70_000, 3))
 
 	section := append(bitmap, newSectionHeader(20, 8, 3)) // pages 21 to 23 are initialized, 24 to 27 are not
 	data := func(no page.No, tx uint64, owner page.No) []byte { return newPage(no, page.SectionData, tx, owner) }
@@ -62,7 +63,7 @@ func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	wantUsage("not initialized according to an older header", "in use", section, 24, data(24, 9, 20))
 	wantUsage("left over from an earlier section", "unused", section, 22, data(22, 5, 17))
 	wantUsage("owned by a section newer than the header", "in use", section, 22, data(22, 9, 17))
-	wantUsage("not a data page", "unused", section, 22, leaf(22, 5))
+	wantUsage("not a data page", "unused", section, 22, leafPage(22, 5))
 	wantUsage("initialized, damaged", "in use", section, 22, nil)
 	wantUsage("not initialized, damaged", "unused", section, 25, nil)
 	wantUsage("after the end of the section", "unused", section, 28, data(28, 7, 20))

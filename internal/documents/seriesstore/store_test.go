@@ -48,6 +48,7 @@ func (s *testStore) update(fn func(tx *storage.WriteTx) error) {
 	must(s.t, s.env.Update(fn))
 }
 
+// append appends an entry at each of the given minutes to the named series of users/1.
 func (s *testStore) append(name string, minutes ...int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
@@ -60,6 +61,7 @@ func (s *testStore) append(name string, minutes ...int) {
 	})
 }
 
+// delete deletes the entries of the named series between the minutes from and to, inclusive.
 func (s *testStore) delete(name string, from, to int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
@@ -68,7 +70,8 @@ func (s *testStore) delete(name string, from, to int) {
 	})
 }
 
-func (s *testStore) checkProblems() (all []string) {
+// findProblems runs Check, and returns the messages of the errors that it yields.
+func (s *testStore) findProblems() (all []string) {
 	s.t.Helper()
 	must(s.t, s.env.View(func(tx *storage.ReadTx) error {
 		for err := range s.Check(tx) {
@@ -89,7 +92,8 @@ func seriesID(name string) seriesstore.SeriesID {
 func minute(n int) timeseries.Instant { return timeseries.Instant(n) * 60_000 }
 
 // Each delete stores one row, unless there was nothing to delete. A later range replaces the ranges
-// that it covers.
+// that it covers. wantCounts takes the number of deleted ranges and the number of segments in the
+// whole store.
 func TestDelete_StoresDeletedRanges(t *testing.T) {
 	s := newTestStore(t)
 	wantCounts := func(ranges, segments int64) {
@@ -115,7 +119,7 @@ func TestDelete_StoresDeletedRanges(t *testing.T) {
 	wantCounts(2, 1)
 	s.update(func(tx *storage.WriteTx) error { return s.Drop(tx, []byte("users/1"), s.stamp) })
 	wantCounts(3, 0) // the ranges remain like tombstones, and hr2 gets another one
-	if problems := s.checkProblems(); problems != nil {
+	if problems := s.findProblems(); problems != nil {
 		t.Error(problems)
 	}
 }
@@ -129,12 +133,12 @@ func TestCheck_DetectsInconsistencies(t *testing.T) {
 		t.Helper()
 		s := newTestStore(t)
 		s.append("HR", 0, 1, 2)
-		if problems := s.checkProblems(); problems != nil {
+		if problems := s.findProblems(); problems != nil {
 			t.Fatal(problems)
 		}
 		s.update(damage)
-		if got := strings.Join(s.checkProblems(), "\n"); !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q", got, want)
+		if got := strings.Join(s.findProblems(), "\n"); !strings.Contains(got, want) {
+			t.Errorf("Check reported %q, want a problem that contains %q", got, want)
 		}
 	}
 	corruptRecord := func(change func(value []byte) []byte) func(tx *storage.WriteTx) error {

@@ -203,7 +203,7 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 		}
 		data := b.AppendTo(nil)
 		if len(data) != b.SizeBytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
-			t.Errorf("%d columns: the segment has %d bytes, want Builder.Bytes() and just below SegmentBytesMax", columns, len(data))
+			t.Errorf("%d columns: the segment has %d bytes, want Builder.SizeBytes(), and at most 12 bytes per column below SegmentBytesMax", columns, len(data))
 		}
 		wantEntries(t, readSegment(t, data), want)
 	}
@@ -339,6 +339,8 @@ func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	}
 }
 
+// FuzzDecode checks that no input makes the decoder panic, that a valid segment yields as many
+// entries as its header says, and that appending to it leaves these entries unchanged.
 func FuzzDecode(f *testing.F) {
 	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1.5, math.NaN()}, Tag: "watches/1"}, timeseries.Entry{At: start + second, Dead: true}))
 	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1}}, timeseries.Entry{At: start + second, Values: []float64{1.25}},

@@ -10,7 +10,8 @@ import (
 )
 
 // definition returns the definition that is shown to users. For an auto-index, it describes the
-// indexed fields and cannot be used to create an index.
+// indexed fields and cannot be used to create an index. For the zero spec, whose definition is not
+// known, it has only the type TypeFaulty.
 func (s *spec) definition() *Definition {
 	switch {
 	case s.static != nil:
@@ -159,11 +160,11 @@ func (s *Set) reset(name string, sideBySide bool) error {
 	x.isReplacement.Store(sideBySide || old.isReplacement.Load())
 	indexes := append([]*Index{x}, list.all...)
 	if sideBySide && !old.isReplacement.Load() {
-		s.publish(indexes)
+		s.publishList(indexes)
 		s.swapReadyReplacementsLocked()
 		return nil
 	}
-	s.publish(slices.DeleteFunc(indexes, func(other *Index) bool { return other == old }))
+	s.publishList(slices.DeleteFunc(indexes, func(other *Index) bool { return other == old }))
 	s.retire(old)
 	return nil
 }

@@ -43,7 +43,7 @@ func newAutoMap(req Requirements) *autoMap {
 		panic("BUG: cannot parse []: " + err.Error())
 	}
 	m := &autoMap{collection: req.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
-	indexByPath := map[string]int{}
+	pathPositions := map[string]int{}
 	for _, f := range req.Fields {
 		if f.Kind == Point || f.Kind == WKT {
 			m.paths = append(m.paths, autoMapPath{
@@ -51,10 +51,10 @@ func newAutoMap(req Requirements) *autoMap {
 			})
 			continue
 		}
-		i, ok := indexByPath[f.Path]
+		i, ok := pathPositions[f.Path]
 		if !ok {
 			i = len(m.paths)
-			indexByPath[f.Path] = i
+			pathPositions[f.Path] = i
 			m.paths = append(m.paths, autoMapPath{
 				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
 			})
@@ -127,8 +127,9 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 	return m.entries[:], nil
 }
 
-// metadataPath is the prefix of metadata paths. The metadata also has fields that the server
-// maintains and that are not in the stored body.
+// metadataPath is the prefix of metadata paths. Such a path is resolved in the result of
+// entry.MapContext.Metadata and not in the stored body, because the body lacks the metadata fields
+// that the server maintains.
 const metadataPath = "@metadata."
 
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }

@@ -46,6 +46,8 @@ func (db *testDatabase) dryRunLines(d *index.Definition, sample index.Sample) (l
 	return lines
 }
 
+// A dry run returns the entries, reduce results and failures of the sample. It creates no index,
+// and writes nothing to the output collection Made.
 func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": `{"Company":"c/1","N":1}`})
@@ -98,7 +100,7 @@ func TestDryRun_AbortsSlowReduce(t *testing.T) {
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
 	err := db.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
 		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
-			t.Errorf("dry run reduced %d documents, want it to hit the time limit", run.Documents)
+			t.Errorf("dry run succeeded with %d mapped documents, want it to hit the time limit", run.Documents)
 		}
 		return nil
 	})
@@ -126,6 +128,8 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 	}))
 }
 
+// The entry of o/1 has 3 MiB, which exceeds dryRunBytesMax, so o/2 is not mapped. The line "1
+// Bytes" means that one document was mapped and that the run ended with EndBytes.
 func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})

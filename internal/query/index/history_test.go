@@ -10,7 +10,8 @@ import (
 )
 
 // runTwoBatches builds a map-reduce index that has two map results per order and fails for an order
-// with N = 0. It then deletes one order.
+// with N = 0. The first batch maps 10 orders, one of which fails. The second processes the deletion
+// of one order.
 func runTwoBatches(db *testDatabase) *index.Index {
 	db.t.Helper()
 	orders := map[string]string{"o/0": `{"N":0}`}
@@ -29,8 +30,8 @@ func runTwoBatches(db *testDatabase) *index.Index {
 	return x
 }
 
-// The clock advances on each read, so that every step takes some time, and the two batches together
-// take too long to be merged into one record.
+// The clock advances each time it is read, so that every step takes some time, and the two batches
+// together take too long to be merged into one record.
 func TestHistory_RecordsBatchStats(t *testing.T) {
 	db := openDatabase(t)
 	db.clockStep.Store(int64(20 * time.Millisecond))
@@ -40,7 +41,7 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 		b := list[i]
 		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d entries, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
 		if got != want || b.Batches != 1 || b.End != index.EndDone {
-			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s", i, got, b.Batches, b.End, want)
+			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s in 1 batch, ended by Done", i, got, b.Batches, b.End, want)
 		}
 		var sum time.Duration
 		for step, elapsed := range b.Steps {
@@ -59,19 +60,22 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 entries, 2 groups")
 }
 
-// The clock does not advance, so the two batches are merged into one record.
+// The clock does not advance, so the two batches are merged into one record, with Batches = 2,
+// Mapped = 10 and Removed = 1.
 func TestHistory_MergesSmallBatches(t *testing.T) {
 	db := openDatabase(t)
 	x := runTwoBatches(db)
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Batches != 2 || list[0].Mapped != 10 || list[0].Removed != 1 {
-		t.Errorf("Batches() = %+v, want one record with the expected counts", list)
+		t.Errorf("Batches() = %+v, want one record with 2 batches, 10 mapped and 1 removed", list)
 	}
 	if more, _ := x.Batches(1, 10, nil); len(more) > 0 {
 		t.Errorf("Batches(after 1) = %+v, want no records", more)
 	}
 }
 
+// In an auto map-reduce index, each order line counts as an entry. Two orders with four lines for
+// two products give one record with Mapped = 2, Entries = 4 and Groups = 2.
 func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	db := openDatabase(t)
 	req := index.Requirements{Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}
@@ -85,7 +89,7 @@ func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	x.Pause() // waits for the end of the batch
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Mapped != 2 || list[0].Entries != 4 || list[0].Groups != 2 {
-		t.Errorf("Batches() = %+v, want one record with the expected counts", list)
+		t.Errorf("Batches() = %+v, want one record with 2 mapped, 4 entries and 2 groups", list)
 	}
 	if st, err := x.Stats(); err != nil || st.MaxEntriesPerDocument != 3 {
 		t.Errorf("Stats() = %+v, %v, want MaxEntriesPerDocument 3", st, err)

@@ -15,10 +15,12 @@ import (
 type Reduce struct {
 	fieldNames []string
 
-	before      *pipeline     // the clauses before the grouping, which are usually empty
+	// before holds the clauses before the grouping, of which there are usually none. It is run for
+	// a row only to set the variables of its let clauses.
+	before      *pipeline
 	keys        []outputField // the expressions that compute the key of a row
 	keyIsObject bool          // the key is an object such as new { r.A, r.B }, and keys has one element per member
-	item        eval          // computes the element of a group; nil for the row itself
+	item        eval          // computes the element x in "group x by key"; nil if x is the row itself
 
 	groupSlot int // slot of the group variable
 	// the clauses between the grouping and the final select
@@ -26,9 +28,9 @@ type Reduce struct {
 	fields []outputField
 	emit   func(*run)
 
-	run    run
-	parser jsondoc.Parser
-	text   []byte
+	run        run
+	parser     jsondoc.Parser
+	resultJSON []byte
 }
 
 // CompileReduce compiles a reduce, which is a query or method chain that starts at the name
@@ -65,6 +67,10 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 }
 
 // compile compiles the clauses. clauses[groupIndex] is the group clause.
+//
+// The clauses before it see the row, which is variable 0, and those after it see only the group.
+// Each part has its own planner. The planner's base is 0, so that an intermediate select hides all
+// earlier names, including that of the row or the group.
 func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	row := clauses[0].name
 	c.declare(row)
@@ -196,12 +202,12 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 		g.parts.items, g.parts.rows = red.groupItems(rows), nil
 	}
 	r.vars[red.groupSlot] = g
-	red.text = red.text[:0]
+	red.resultJSON = red.resultJSON[:0]
 	red.after.run(r, red.emit)
 	if r.err != nil {
 		return dst, r.err
 	}
-	out, err := red.parser.Append(dst, red.text)
+	out, err := red.parser.Append(dst, red.resultJSON)
 	if err != nil {
 		return dst, &MapError{Pos: position(r.text, 0), Msg: "the result is not a document: " + err.Error()}
 	}
@@ -246,19 +252,19 @@ func (red *Reduce) groupItems(rows []jsondoc.Value) []value {
 
 // writeResult writes the result row for the current values of the variables.
 func (red *Reduce) writeResult(r *run) {
-	red.text = append(red.text, '{')
+	red.resultJSON = append(red.resultJSON, '{')
 	for i := range red.fields {
 		f := &red.fields[i]
 		v := f.eval(r)
 		if v.kind == missing {
 			continue
 		}
-		if red.text[len(red.text)-1] != '{' {
-			red.text = append(red.text, ',')
+		if red.resultJSON[len(red.resultJSON)-1] != '{' {
+			red.resultJSON = append(red.resultJSON, ',')
 		}
-		red.text = append(jsondoc.AppendString(red.text, f.name), ':')
-		red.text = appendJSON(red.text, v)
+		red.resultJSON = append(jsondoc.AppendString(red.resultJSON, f.name), ':')
+		red.resultJSON = appendJSON(red.resultJSON, v)
 	}
-	red.text = append(red.text, '}')
-	r.checkResultSize(len(red.text))
+	red.resultJSON = append(red.resultJSON, '}')
+	r.checkResultSize(len(red.resultJSON))
 }

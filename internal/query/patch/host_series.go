@@ -93,7 +93,8 @@ func (c call) entryArgs(now time.Time) ([]timeseries.Entry, error) {
 	return []timeseries.Entry{entry}, nil
 }
 
-// rangeArgs parses the optional arguments from and to.
+// rangeArgs parses the two optional arguments that give the start and the end of a time range. A
+// bound that is missing or null leaves that end of the range open.
 func (c call) rangeArgs() (from, to timeseries.Instant, err error) {
 	if from, err = c.instantArg(0, timeseries.InstantMin); err == nil {
 		to, err = c.instantArg(1, timeseries.InstantMax)
@@ -130,13 +131,13 @@ func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
 	}
-	query := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
+	read := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
 		if c.name == "timeseries.getStats" {
 			return SeriesStats(tx, store, id, name)
 		}
 		return SeriesEntries(tx, store, id, name, from, to)
 	}
-	return h.observe(query)
+	return h.observe(read)
 }
 
 // SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.

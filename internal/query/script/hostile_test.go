@@ -87,8 +87,9 @@ func classifyOutcome(err error) string {
 	}
 }
 
-// wantCleanRuntime runs a script that uses many of the built-ins that the previous script could
-// have corrupted.
+// wantCleanRuntime checks that earlier scripts have left no trace in e. It runs a script that uses
+// many of the built-ins that they could have corrupted, and compares its result with the expected
+// one.
 func wantCleanRuntime(t *testing.T, e *script.Engine) {
 	t.Helper()
 	const source = `
@@ -149,7 +150,7 @@ func TestRun_StoppedRunsDoNotLeak(t *testing.T) {
 	runStoppedScripts(n)
 	goruntime.GC()
 	if grown := residentBytes(t) - before; grown > 32<<20 {
-		t.Errorf("resident memory grew by %d bytes in %d stopped runs", grown, n)
+		t.Errorf("resident memory grew by %d bytes in %d stopped runs, want at most 32 MiB", grown, n)
 	}
 	wantCleanRuntime(t, e)
 }

@@ -41,7 +41,7 @@ func (h *Handler) awaitRaftIndex(r *web.Request) (index uint64, err error) {
 	if index, err = strconv.ParseUint(web.Unquote(text), 10, 64); err != nil {
 		return 0, &web.InvalidError{What: "header Known-Raft-Index", Value: text, Want: "an integer"}
 	}
-	return index, h.env.WaitIndex(r, index)
+	return index, h.env.WaitRaftIndex(r, index)
 }
 
 // diskHeader is set on every response while the disk is stalled, so that clients can distinguish a
@@ -125,7 +125,9 @@ func parseSnapshotHeader(r *web.Request, rt *web.Route) error {
 }
 
 // addRefreshHeaders sets the response headers that make a client reload its topology or its client
-// configuration, if the etags in the request are out of date.
+// configuration, if its copy is out of date. The client sends the versions of its copies in the
+// headers Topology-Etag and Client-Configuration-Etag. These etags are unrelated to the etags of
+// documents.
 func (h *Handler) addRefreshHeaders(r *web.Request) {
 	topologyEtag, clientConfigEtag := r.Header["Topology-Etag"], r.Header["Client-Configuration-Etag"]
 	if topologyEtag == nil && clientConfigEtag == nil {

@@ -29,12 +29,14 @@ import (
 // details of the cases:
 //   - The server's version is "test", and `ersion":"test"` matches it in any property whose name
 //     ends in "version" or "Version". The Known-Raft-Index of an anonymous caller must be ignored,
-//     or the request would wait.
-//   - "canary" marks data that must not appear in a response.
+//     or the request would wait for a Raft index that the node never reaches.
+//   - "canary" and "of db3" mark data that must not appear in a response. Novel is an example of a
+//     property of the database record that the server does not know.
 //   - An operation that declares no permission, here of the kind "Undeclared", is visible only to
 //     operators.
 //   - An expected audit entry is the beginning of
-//     Caller|Via|From|Action|Target|Outcome|Status|Reason.
+//     Caller|Via|From|Action|Target|Outcome|Status|Reason. 192.0.2.1 is the client address that
+//     package httptest gives to requests.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -81,7 +83,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		} {
 			resp := sendAs(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if resp.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(resp.Body, "of db3") {
-				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", url, resp.Body)
+				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", url, resp.Body)
 			}
 		}
 	})
@@ -143,7 +145,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
 		} {
 			if resp := sendAs(t, "read-write", 200, "GET", path, ""); strings.Contains(resp.Body, "/canary") || !strings.Contains(resp.Body, n.URL+"/***") {
-				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", path, resp.Body)
+				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", path, resp.Body)
 			}
 		}
 		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||
@@ -167,7 +169,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 				t.Errorf("killing the operation as %s returned status %d, want 403 or 404", denied, kill.Status)
 			}
 			if !feedReportsOperation(n, callers[allowed], id) || feedReportsOperation(n, callers[denied], id) {
-				t.Errorf("want operation %s to be reported only in the changes feed of the allowed caller", id)
+				t.Errorf("want operation %s to be reported only on the /changes WebSocket of the allowed caller", id)
 			}
 			sendAs(t, allowed, 204, "POST", basePath+"/kill?id="+id, "")
 		}
@@ -277,9 +279,9 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 }
 
-// feedReportsOperation reports whether a caller that watches an operation on the changes feed is
-// notified of its status. It sends a second command only to know when to stop reading: any
-// notification arrives before the confirmation of that command.
+// feedReportsOperation reports whether a caller that watches an operation on the WebSocket
+// /databases/db1/changes is notified of the operation's status. It sends a second command only to
+// know when to stop reading: any notification arrives before the confirmation of that command.
 func feedReportsOperation(n *apitest.Node, authenticate func(*http.Request), id string) bool {
 	n.T.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -22,18 +22,18 @@ type restoreReads struct {
 	cleanup func()
 }
 
-// enableReads lets ViewRestoring read the documents of a snapshot until disable is called. The
-// caller must call disable before the backup is released.
+// enableReads lets ViewRestoring read the documents of a snapshot backup until disable is called.
+// The caller must call disable before r.release closes the backup.
 func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 	if !r.isSnapshot() { // a logical backup is a dump, in which a document cannot be looked up by ID
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	reads, point := &r.registration.reads, r.path
+	reads, restorePath := &r.registration.reads, r.restorePath
 	reads.mu.Lock()
 	defer reads.mu.Unlock()
 	reads.open = func() (*browse.Backup, func(), error) {
-		return r.service.openRestorePoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
+		return r.service.openRestorePoint(ctx, r.backup.Target, r.backup.Key, restorePath, r.sourceKey, browse.Selection{})
 	}
 	return func() {
 		cancel()

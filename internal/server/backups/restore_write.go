@@ -79,7 +79,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 	if len(r.exports) > 0 {
 		return nil, nil
 	}
-	err = r.backup.ClusterData(ctx, r.path, func(file io.Reader) (err error) {
+	err = r.backup.ClusterData(ctx, r.restorePath, func(file io.Reader) (err error) {
 		if data != nil {
 			return data.Add(file)
 		}
@@ -87,7 +87,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 		return err
 	})
 	if err == nil && data != nil {
-		err = r.backup.LaterClusterData(ctx, r.path, data.AddLater)
+		err = r.backup.LaterClusterData(ctx, r.restorePath, data.AddLater)
 	}
 	return data, err
 }
@@ -118,12 +118,12 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	copied, err := restore.Copy{
 		Target: r.backup.Target, Key: r.backup.Key, FS: opts.FS, Dir: from.Dir, DropDamagedIndexes: true,
 		Progress: func(p restore.Progress) { r.report(RestoreProgress{Stage: "Copying", Message: "Copying", Progress: p}) },
-	}.Run(ctx, r.path)
+	}.Run(ctx, r.restorePath)
 	if err != nil {
 		return err
 	}
 	r.setOrigin()
-	r.origin.Transaction, r.origin.Hash, r.path.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
+	r.origin.Transaction, r.origin.Hash, r.restorePath.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
 	if !copied.Point.Time.IsZero() {
 		r.origin.Time = copied.Point.Time
 	}
@@ -135,27 +135,27 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	return database.AdoptIndexes(opts)
 }
 
-// setOrigin fills in r.origin from r.path, and records the kind and the name of the last backup in
-// r.result.
+// setOrigin fills in r.origin from r.restorePath, and records the kind and the name of the last
+// backup in r.result.
 func (r *restoration) setOrigin() {
-	last := r.path.Last()
-	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
+	last := r.restorePath.Last()
+	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.restorePath.Point.Timeline, Time: r.restorePath.Point.Time}
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
-// convert copies the snapshot that from describes into the new database that to describes, changing
-// its encryption, and then removes the snapshot.
-func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
+// convert copies the snapshot in src.Dir into the new database in dst.Dir, changing its encryption,
+// and then removes the snapshot.
+func (r *restoration) convert(ctx context.Context, src, dst database.Options) error {
 	r.reportStage("Converting")
 	if r.sourceKey != nil {
 		key, err := secret.Seal(r.sourceKey, r.service.random, secret.Options{MustLock: r.service.config.Encryption.MustLock})
 		if err != nil {
 			return err
 		}
-		from.Encryption = &storage.Encryption{Key: key, Memory: r.service.pageMemory, Random: r.service.random}
-		defer from.DestroyKey()
+		src.Encryption = &storage.Encryption{Key: key, Memory: r.service.pageMemory, Random: r.service.random}
+		defer src.DestroyKey()
 	}
-	err := database.CopyTo(ctx, from, to, func(p storage.CopyProgress) {
+	err := database.CopyTo(ctx, src, dst, func(p storage.CopyProgress) {
 		r.report(RestoreProgress{
 			Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied,
 		})
@@ -163,10 +163,10 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 	if err != nil {
 		return explainKeyError(err)
 	}
-	if err := from.FS.RemoveAll(from.Dir); err != nil {
+	if err := src.FS.RemoveAll(src.Dir); err != nil {
 		return err
 	}
-	return to.FS.SyncDir(to.Dir)
+	return dst.FS.SyncDir(dst.Dir)
 }
 
 // explainKeyError replaces a *storage.KeyError, which names only a directory, with an error that
@@ -186,7 +186,7 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
 		return err
 	}
-	last := r.path.Last()
+	last := r.restorePath.Last()
 	if last.ReplicaID == "" {
 		return nil
 	}
@@ -203,7 +203,10 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 // that it has not seen, and so would the new replicas that get their data from it.
 type inheritWrites struct{ tag, replicaID string }
 
-// Run adds the last etag of the original replica to the change vector of known writes.
+// Run adds the original replica's writes to the known vector, the change vector of the writes that
+// this replica has (see docstore.Store.AdvanceKnown). The original replica may have written in
+// several epochs, each with its own entry. Run adds all these entries, and raises the entry of the
+// latest epoch to the last etag in the restored files.
 func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastEtag(tx)
 	if err != nil || last == 0 {
@@ -267,8 +270,9 @@ type logicalFile struct {
 	open logical.File
 }
 
-// prepareLogicalFiles returns the files to import, in order. It also fills in r.origin and r.result
-// from the last of them.
+// prepareLogicalFiles returns the files to import, in order: r.exports if there are any, and
+// otherwise the dump file of each logical backup, which its manifest names in the field Export. It
+// also fills in r.origin and r.result from the last of them.
 func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalFile) {
 	for _, e := range r.exports {
 		files = append(files, logicalFile{e.Name, e.Size, func() (io.ReadCloser, error) { return r.backup.Target.Get(ctx, e.Name, 0, -1) }})
@@ -278,7 +282,7 @@ func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalF
 		r.addNotes("These files have no manifest, so their hashes were not verified, and a missing incremental backup may go unnoticed.")
 		return files
 	}
-	for _, b := range r.path.Backups {
+	for _, b := range r.restorePath.Backups {
 		files = append(files, logicalFile{
 			b.Export.Name, b.Export.Size, func() (io.ReadCloser, error) { return r.backup.OpenExport(ctx, b) },
 		})
@@ -336,8 +340,9 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 	return nil
 }
 
-// applyClusterData restores the database's part of the cluster state from data, including the
-// changes that were made before the first commit that is not restored. If the backup has no cluster
+// applyClusterData restores the database's part of the cluster state from data. Changes to the
+// cluster state fall between the commits of the database, and applyClusterData normally includes
+// the changes between the last restored commit and the next commit. If the backup has no cluster
 // data, applyClusterData only creates atomic guards for the documents that cluster-wide
 // transactions have written.
 func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opts database.Options, data *clusterdata.Data) error {
@@ -349,11 +354,11 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opt
 		Cluster: r.service.executor.ClusterAccess(db), DB: db, Random: r.service.random, State: r.service.cluster.State(), SkipIndexes: r.request.SkipIndexes,
 	}
 	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsAlone()
-	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
+	applyOpts.Point = clusterdata.Point{BeforeTx: r.restorePath.Point.Tx + 1, Time: r.restorePath.Request.Time}
 	// The user asked for a specific transaction, so also omit the cluster data that changed right
 	// after that commit. Such a change may be the mistake that the user wants to undo.
-	if r.path.Request.Tx != 0 {
-		applyOpts.Point.BeforeTx = r.path.Point.Tx
+	if r.restorePath.Request.Tx != 0 {
+		applyOpts.Point.BeforeTx = r.restorePath.Point.Tx
 	}
 	if opts.Encryption != nil {
 		applyOpts.Keys = func() *crypt.ExternalKeys {

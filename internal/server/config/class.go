@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Class describes what happens when a setting is wrong on one node of a cluster.
+// Class describes what happens when a setting is wrong on one node of a cluster. Each row of the
+// settings table states it in Setting.IfWrong.
 type Class uint8
 
 // The classes. Every Active setting must have one; a test rejects the zero value.
@@ -26,7 +27,7 @@ func (s *Setting) class() Class {
 	if s.Effect != Active {
 		return Local
 	}
-	return s.Class
+	return s.IfWrong
 }
 
 // ComparedSettings returns the values of the Silent settings by key, and the keys whose values must

@@ -5,13 +5,13 @@ package config
 func securitySettings() []Setting {
 	return []Setting{
 		{
-			Key: "Security.UnsecuredAccessAllowed", Class: Loud, Type: Choice, Default: "Local",
+			Key: "Security.UnsecuredAccessAllowed", IfWrong: Loud, Type: Choice, Default: "Local",
 			Choices: []string{"None", "Local", "PrivateNetwork", "PublicNetwork"},
 			Doc:     "Who may access the server without authentication: nobody, the local machine, private networks, or everyone.",
 			store:   func(c *Config, v value) { c.UnsecuredAccess = parseAccess(v.text) },
 		},
 		{
-			Key: "Security.AllowedHosts", Class: Loud, Type: Hosts,
+			Key: "Security.AllowedHosts", IfWrong: Loud, Type: Hosts,
 			Doc: "Host names by which clients and browsers may address the server, separated by `;`, for proxies and DNS names. " +
 				"Always allowed: `localhost`, IP addresses, the machine's name, and the names in `ServerUrl` and `PublicServerUrl`. `*` allows every name, " +
 				"so that a malicious web page could reach the server through its visitor's browser (DNS rebinding).",
@@ -19,13 +19,15 @@ func securitySettings() []Setting {
 		},
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: NotImplemented},
 		{
-			Key: "Security.DisableHttpsRedirection", Class: Local, Type: Bool, Default: "false",
+			Key: "Security.DisableHttpsRedirection", IfWrong: Local, Type: Bool, Default: "false",
 			Doc:   "Do not redirect browsers that use http on an https port.",
 			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
 		},
 	}
 }
 
+// licenseSettings returns RavenDB's settings for licenses and feature availability. They are
+// accepted and ignored, so that existing start scripts work.
 func licenseSettings() []Setting {
 	ignored := func(key string, t Type, doc string) Setting {
 		return Setting{Key: key, Type: t, Doc: doc, Effect: NotNeeded}
@@ -44,8 +46,8 @@ func licenseSettings() []Setting {
 	}
 }
 
-// acceptedSettings returns individual settings that are accepted but have no effect. Whole groups
-// of such keys are listed in acceptedPrefixes.
+// acceptedSettings returns individual settings of RavenDB that are accepted but have no effect.
+// Whole groups of such keys are listed in acceptedPrefixes.
 func acceptedSettings() []Setting {
 	engines := []string{"Lucene", "Corax"}
 	unimplemented := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: NotImplemented} }
@@ -83,9 +85,9 @@ func acceptedSettings() []Setting {
 }
 
 // acceptedPrefixes returns the prefixes under which a key that is not in the table is accepted with
-// a warning, and has no effect. The exception is a likely typo; see table.hasAcceptedPrefix. Such
-// keys configure components that here take their settings from the database record, or that have no
-// such setting yet.
+// a warning, and has no effect. These prefixes cover settings of RavenDB that Rookery takes from
+// the database record instead, or does not have yet. A key that looks like a typo of a real setting
+// is still rejected; see table.hasAcceptedPrefix.
 func acceptedPrefixes() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",
@@ -94,8 +96,8 @@ func acceptedPrefixes() []string {
 	}
 }
 
-// ignoredFlags returns the flags in other products' start scripts that are not settings. A flag
-// maps to true if it takes a value.
+// ignoredFlags returns RavenDB's command-line flags that are not settings. They are accepted and
+// ignored, so that existing start scripts work. A flag maps to true if it takes a value.
 func ignoredFlags() map[string]bool {
 	return map[string]bool{
 		"-n": false, "--non-interactive": false, "--browser": false, "--run-as-service": false, "--print-id": false,

@@ -33,16 +33,18 @@ func TestToken_ToleratesWhitespaceAndCase(t *testing.T) {
 	}
 }
 
+// At each position of validToken, the test cuts the token off, and also replaces the character.
+// ParseToken must reject both results.
 func TestToken_DetectsTypos(t *testing.T) {
 	if token, err := join.ParseToken(validToken); err != nil || !token.MatchesAuthority(authority) {
 		t.Fatalf("ParseToken(validToken) error = %v, want a token that matches the CA", err)
 	}
 	for i := range validToken {
-		other := "a"
+		wrongChar := "a"
 		if validToken[i] == 'a' {
-			other = "b"
+			wrongChar = "b"
 		}
-		for _, text := range []string{validToken[:i], validToken[:i] + other + validToken[i+1:]} {
+		for _, text := range []string{validToken[:i], validToken[:i] + wrongChar + validToken[i+1:]} {
 			if _, err := join.ParseToken(text); errcode.Of(err) != errcode.TokenMalformed {
 				t.Errorf("ParseToken(%q) error = %v, want TokenMalformed", text, err)
 			}

@@ -106,7 +106,7 @@ func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	const name = "data/Databases/a/key"
 	original := readFile(t, disk, name)
 	if len(original) != 112 {
-		t.Errorf("key file has %d bytes, want 112", len(original))
+		t.Errorf("key file has %d bytes, want 112 (the header and one slot)", len(original))
 	}
 	for bit := range len(original) * 8 {
 		disk.Corrupt(name, func(b []byte) []byte { b[bit/8] ^= 1 << (bit % 8); return b })
@@ -177,7 +177,9 @@ func TestCreate_RecoversFromFailureOfAnyDiskOperation(t *testing.T) {
 	}
 }
 
-// A key that Create has returned can be loaded after a power cut.
+// A key that Create has returned can be loaded after a power cut. In each round, the first disk
+// only serves to count the operations of the setup, so that the power is cut at operation op of
+// Create.
 func TestCreate_SurvivesPowerCut(t *testing.T) {
 	for op := 0; ; op++ {
 		disk := newDisk(t)

@@ -16,7 +16,8 @@ import (
 )
 
 // DrainService is the name of the node-to-node service that returns a DrainProgress. The request is
-// a log index; the node waits until it has applied that index before it responds.
+// an index of the Raft log; the node waits until it has applied the log up to that index before it
+// responds.
 const DrainService = "drain"
 
 // DrainProgress describes the progress of a node's drain.
@@ -114,7 +115,7 @@ func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
 	defer cancel()
 	available := s.availableNodes(ctx, st)
 	progress.checkQuorum(st, self, available)
-	if s.cluster.Leadership().Role == raft.Leader && st.Voters() > 1 {
+	if s.cluster.Leadership().Role == raft.Leader && st.VoterCount() > 1 {
 		progress.Waiting = append(progress.Waiting, "it is still the leader")
 	}
 	for d := range st.Databases() {
@@ -146,7 +147,7 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 			unavailable = append(unavailable, n.Tag)
 		}
 	}
-	switch voters := st.Voters(); {
+	switch voters := st.VoterCount(); {
 	case self.Role != state.Member || 2*(voters-1-len(unavailable)) > voters:
 	case len(unavailable) == 0:
 		// No other voter is unavailable, so waiting would not help. This is the case with one or
@@ -189,7 +190,8 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 	}
 	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
-		// A disabled task does not move, so do not wait for it.
+		// A task still has to move if this node has claimed it (t.Holder), but another node should
+		// run it now (nextOwner). A disabled task does not move, so do not wait for it.
 		isActive := t.Kind == state.SubscriptionKind ||
 			slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
 		if nextOwner := st.TaskOwner(d, *t).Tag; isActive && t.Holder == progress.NodeTag && nextOwner != progress.NodeTag && nextOwner != "" {
@@ -205,7 +207,7 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 			return
 		}
 		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
-			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= lastEtag })
+			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Acknowledged >= lastEtag })
 		})
 		if len(lagging) == 0 {
 			progress.Databases = append(progress.Databases, ReplicaDrainStatus{Name: d.Name, State: drainReplicated})

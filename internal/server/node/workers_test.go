@@ -37,8 +37,8 @@ type tcpWorker struct {
 	decoder *json.Decoder
 }
 
-// dialWorker connects to the Url in info, a response of /info/tcp, and sends text. It uses TLS
-// unless tlsConfig is nil.
+// dialWorker connects to the Url in info, which is the body of a response from ownerPath, and sends
+// text. It uses TLS unless tlsConfig is nil.
 func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *tcpWorker {
 	t.Helper()
 	var tcpInfo struct{ URL, Certificate string }
@@ -170,7 +170,11 @@ func startUnsecured(t *testing.T, withPort bool, settings ...string) (n *node.No
 	return n, send
 }
 
-func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
+// An unsecured node serves workers on the TCP port that other nodes also use, and advertises that
+// port with the host name of the request. It does not respond if a worker's opening messages arrive
+// in the body of an HTTP request, which any web page could make a browser send. When the node
+// stops, it notifies connected workers.
+func TestUnsecured_ServesWorkersOnTCPPort(t *testing.T) {
 	t.Parallel()
 	n, send := startUnsecured(t, true)
 	info := send("localhost", "GET", ownerPath, "")
@@ -180,7 +184,7 @@ func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	fromBrowser := fmt.Sprintf("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(opening), opening)
 	if got, _ := io.ReadAll(dialWorker(t, info, nil, fromBrowser)); len(got) > 0 {
-		t.Errorf("an HTTP request to the worker port got %q, want no response", got)
+		t.Errorf("an HTTP request to the TCP port got %q, want no response", got)
 	}
 	wrongDatabase := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
 	wrongDatabase.wantMessages(`"Ok"`, "DatabaseDoesNotExistException")

@@ -61,6 +61,9 @@ func activeLink(status job.TaskStatus) (link linkDetails, ok bool) {
 	return link, status.State == job.Active && link.From != "" && link.From == status.Owner.Tag
 }
 
+// addLinkDetails is the Details hook of external replications and sinks. It notes where a connected
+// task is connected, reports a task that runs without a connection as Idle, and adds the time of
+// the next attempt for a task that is retrying.
 func addLinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
 	var notes []string
 	switch link, ok := activeLink(status); {
@@ -80,6 +83,8 @@ func addLinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
 	bound.addPeerDetails(bound.peers(), notes, details)
 }
 
+// addHubDetails is the Details hook of hubs. It notes how many sinks are connected to this node,
+// and reports a running hub as Idle if there are none. Sinks on other nodes do not count.
 func addHubDetails(bound boundTask, _ job.TaskStatus, details *Details) {
 	peers, connectedCount := bound.peers(), 0
 	for _, p := range peers {
@@ -131,24 +136,24 @@ func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 
 func addExternalReplicationProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
-	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
+	definition, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
+	properties["DelayReplicationFor"] = timeSpan(definition.Delay.Duration())
 }
 
 func addSinkProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseSink(bound.def.Definition) // validated when the task was put
-	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
-	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
+	definition, _ := repldef.ParseSink(bound.def.Definition) // validated when the task was put
+	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = definition.HubName, definition.HubName, definition.Mode, definition.AccessName
+	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = definition.HubToSink, definition.SinkToHub, nil
 	if pair, err := bound.sinkCertificate(); err == nil {
 		properties["CertificatePublicKey"] = base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	}
 }
 
 func addHubProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
-	def, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
-	properties["Mode"] = def.Mode
-	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
+	definition, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
+	properties["Mode"] = definition.Mode
+	properties["DelayReplicationFor"] = timeSpan(definition.Delay.Duration())
 	properties["DestinationUrl"] = nil
 	properties["DestinationDatabase"] = nil
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
+// compactSpec has no Database, so it describes an operation of the server. mustStart and wantState
+// work with such operations, which are looked up under the empty database name.
 var compactSpec = operation.Spec{Kind: "Compact", Description: "Shop"}
 
 func newRegistry(t *testing.T) *operation.Registry {
@@ -66,12 +68,12 @@ func TestStart_ReportsAndCompletes(t *testing.T) {
 		})
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.InProgress); s.Progress != "half" || s.Kind != "Compact" || s.StartedAt.IsZero() {
-			t.Errorf("Status = %+v, want the work's progress while it runs and its result afterward, with StartedAt or EndedAt set", s)
+			t.Errorf("Status = %+v, want Progress half, Kind Compact and a StartedAt while InProgress; Result all and an EndedAt once Completed", s)
 		}
 		close(proceed)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Result != "all" || s.EndedAt.IsZero() {
-			t.Errorf("Status = %+v, want the work's progress while it runs and its result afterward, with StartedAt or EndedAt set", s)
+			t.Errorf("Status = %+v, want Progress half, Kind Compact and a StartedAt while InProgress; Result all and an EndedAt once Completed", s)
 		}
 	})
 }
@@ -174,6 +176,8 @@ func TestStatus_IsScopedToDatabase(t *testing.T) {
 	}
 }
 
+// A finished operation is retained for finishedRetention, which is one hour. A running operation
+// never expires.
 func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(t)

@@ -34,8 +34,9 @@ var errKeyRefused = errcode.KeyRefused.Errorf("the API key is not valid")
 // LoginKey returns the public key to which clients encrypt their logins at this node.
 func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.opts.Now()) }
 
-// Login handles a login request from the peer address source. The origin is the URL that the client
-// connected to. The error may be login.ErrStale.
+// Login handles a login request from the peer address source, and returns a response that contains
+// a bearer token. The origin is the URL that the client connected to. The error is login.ErrStale
+// if the request was encrypted to a key that is no longer this node's LoginKey.
 func (s *Service) Login(ctx context.Context, source, origin string, message []byte) (response []byte, caller access.Caller, err error) {
 	request, err := s.keys.server.Open(s.opts.Now(), message, origin)
 	if errors.Is(err, login.ErrMalformed) {
@@ -44,15 +45,15 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	if err != nil {
 		return nil, caller, err
 	}
-	key, caller, err := s.completeLogin(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
+	secrets, caller, err := s.completeLogin(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
 	if err != nil {
 		return nil, caller, err
 	}
 	if err := s.checkOrigin(origin); err != nil {
 		return nil, caller, err
 	}
-	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(bearerTokenLifetime), key.tokenSecret)
-	if response, err = request.Respond(token, bearerTokenLifetime, key.proof); err != nil {
+	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(bearerTokenLifetime), secrets.tokenSecret)
+	if response, err = request.Respond(token, bearerTokenLifetime, secrets.proof); err != nil {
 		return nil, caller, errKeyRefused
 	}
 	return response, caller, nil

@@ -145,13 +145,13 @@ func (s *Service) needsRenewal(pair *cert.Pair) bool {
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
 		return true
 	}
-	signer, _, _ := s.signingRecord(st)
-	issuer, known := s.findIssuer(st, leaf)
+	signerName, _, _ := s.signingRecord(st)
+	issuerName, known := s.findIssuer(st, leaf)
 	if !known {
 		return s.opts.Cluster.IsAlone() // a node that is alone will never learn of that CA
 	}
 	isMissingHost := func(host string) bool { return leaf.VerifyHostname(host) != nil }
-	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)
+	return issuerName != signerName || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)
 }
 
 // issueNode issues a node certificate, and returns it followed by its chain.
@@ -180,8 +180,9 @@ func (s *Service) installNodeCert(pair *cert.Pair) error {
 	return nil
 }
 
-// recordAdmission publishes this member's current certificate in the cluster state, unless it is
-// already recorded.
+// recordAdmission publishes this node's current certificate in the cluster state, unless it is
+// already recorded. It does nothing if the local state does not list this node, or lacks the CA
+// that issued the certificate.
 func (s *Service) recordAdmission(ctx context.Context) error {
 	st, leaf := s.state(), s.nodeCert.Load().Leaf
 	self, _ := cert.NodeIdentity(leaf)

@@ -12,7 +12,7 @@ import (
 // next entry early; see BenchmarkLookups.
 type branchlessSearch struct {
 	data     *[page.SizeBytes]byte
-	wantHead uint64 // the head of the search key, taken skip bytes into it
+	wantHead uint64 // the head of the search key, which starts after the shared prefix
 	skip     int    // length of the prefix shared by all keys of the page
 	// All entries before lo have heads smaller than wantHead. The first entry whose head is not
 	// smaller is between lo and lo+remaining, inclusive.
@@ -23,20 +23,20 @@ type branchlessSearch struct {
 	lo, remaining int
 }
 
-// begin starts a search for key among the entries of n at index from and above. It returns false if
-// an entry is malformed.
-func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
+// begin starts a search for key among the entries of n whose index is at least minIndex. It returns
+// false if an entry is malformed.
+func (s *branchlessSearch) begin(n node, minIndex int, key []byte) (ok bool) {
 	count := n.slotCount()
-	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0
-	if count-from <= smallSearchMax {
+	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), minIndex, 0
+	if count-minIndex <= smallSearchMax {
 		return true
 	}
-	skip, order, ok := n.commonPrefix(from, count, key)
+	skip, order, ok := n.commonPrefix(minIndex, count, key)
 	switch {
 	case order < 0:
 		s.lo = count
 	case order == 0 && ok:
-		s.skip, s.wantHead, s.remaining = skip, keyHead(key[skip:]), count-from
+		s.skip, s.wantHead, s.remaining = skip, keyHead(key[skip:]), count-minIndex
 	}
 	return ok
 }

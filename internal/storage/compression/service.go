@@ -49,11 +49,11 @@ type candidate struct {
 func Open(opts Options) (*Service, error) {
 	opts = opts.withDefaults()
 	s := &Service{opts: opts, monitors: map[string]*monitor{}, candidates: map[string]*candidate{}}
-	plain, err := zdict.NewDecoder(nil, s.decoderOptions())
+	noDictionary, err := zdict.NewDecoder(nil, s.decoderOptions())
 	if err != nil {
 		return nil, err
 	}
-	s.decoders.init(plain)
+	s.decoders.init(noDictionary)
 	if err := s.openCopies(); err != nil {
 		return nil, fmt.Errorf("open dictionaries of %q: %w", opts.Dir, err)
 	}
@@ -116,8 +116,8 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// Begin starts a session that compresses values within tx. The caller must end it with Committed if
-// tx commits, and with Drop otherwise.
+// Begin starts a session that compresses values within tx. The caller must end it with
+// Session.Committed if tx commits, and with Session.Discard otherwise.
 func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()

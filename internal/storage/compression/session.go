@@ -101,9 +101,9 @@ func (s *Session) Committed() {
 	s.end()
 }
 
-// Drop ends the session and discards its samples and ratios. It does nothing after Committed or
-// Drop.
-func (s *Session) Drop() {
+// Discard ends the session and discards its samples and ratios. It does nothing after Committed or
+// Discard.
+func (s *Session) Discard() {
 	if !s.ended {
 		s.end()
 	}

@@ -107,6 +107,7 @@ type writeOp struct {
 	row     []byte      // the new row, encoded
 	key     []byte      // the row's primary key
 	keyBuf  []byte      // backing memory for the keys that are not simply one of the caller's fields
+	// ID of the new row; set by putRow
 	id      section.RowID
 	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID
@@ -199,7 +200,7 @@ func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 			w.table.schema.Name, len(key), ix.Name, limit)
 	}
 	if len(key) == 0 || ix.Uint64 && len(key) != 8 {
-		panic(fmt.Sprintf("BUG: table %q: key of %d bytes for the index %q", w.table.schema.Name, len(key), ix.Name))
+		panic(fmt.Sprintf("BUG: table %q: key of %d bytes for the index %q, want at least 1, or 8 if Uint64", w.table.schema.Name, len(key), ix.Name))
 	}
 	return key
 }

@@ -44,12 +44,14 @@ type fixture struct {
 
 	db     *database.DB
 	runner *Runner
-	stop   func()                         // stops the runner
-	states map[uint64]backuptest.Contents // recorded contents, by commit hash
+	stop   func()                         // stops and closes the runner, but leaves the database open
+	states map[uint64]backuptest.Contents // the database's contents as recordState saw them, by commit hash
 }
 
-// withFixture runs test with a fixture that has not been started yet.
-func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) {
+// withFixture runs test with a fixture that has targetCount in-memory targets and has not been
+// started yet. seed determines the random changes. The journals, parts and log files are small, so
+// that a little data fills several of each.
+func withFixture(t *testing.T, seed uint64, targetCount int, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{
@@ -60,7 +62,7 @@ func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) 
 				partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, compareLogBytesMin: compareLogBytesMin,
 			},
 		}
-		for i := range targets {
+		for i := range targetCount {
 			f.targets = append(f.targets, targettest.Named(fmt.Sprint("/target", i)))
 		}
 		defer func() {
@@ -96,7 +98,8 @@ func (f *fixture) open() database.Options {
 	return o
 }
 
-// start opens the database if it is closed, and runs the task.
+// start opens the database if it is closed, and creates a Runner from f.config. For a continuous
+// task it also starts Ship; other tasks take a backup only when the test asks for one.
 func (f *fixture) start() {
 	f.t.Helper()
 	if f.db == nil {
@@ -125,6 +128,7 @@ func (f *fixture) start() {
 	synctest.Wait()
 }
 
+// shutDown stops the runner and closes the database.
 func (f *fixture) shutDown() {
 	f.t.Helper()
 	if f.stop(); f.db != nil {
@@ -162,6 +166,7 @@ func (f *fixture) change(n int) storage.LogPoint {
 	return f.recordState()
 }
 
+// wait advances the virtual time by d, and then waits until all other goroutines are blocked.
 func (f *fixture) wait(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
@@ -201,6 +206,9 @@ type restoredDB struct {
 	point storage.LogPoint
 }
 
+// tryRestore restores the requested point from a clone of target to a new disk, and opens the
+// result read-only. Unlike wantPoint, it returns an error instead of failing the test.
+// storagetest.Encryption returns the same key for every seed.
 func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r restoredDB, err error) {
 	f.t.Helper()
 	if r.path, err = plan.Find(f.catalog(target), request); err != nil {
@@ -248,7 +256,7 @@ func (f *fixture) wantPoint(target *targettest.Memory, request plan.Request, p s
 		f.t.Fatalf("restore %+v from %s: %v", request, target.Location(), err)
 	}
 	if compared := f.wantConsistent(r); !compared || !samePoint(r.point, p) {
-		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", request, target.Location(), r.point.Tx, p.Tx, compared)
+		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (contents were compared with a recorded state: %v, want true)", request, target.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 
@@ -264,11 +272,11 @@ func (f *fixture) wantNewest() {
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
 func (f *fixture) wantClusterData(target *targettest.Memory) {
 	f.t.Helper()
-	b := restore.Location{Target: target.Clone(), Key: f.config.Key}
+	location := restore.Location{Target: target.Clone(), Key: f.config.Key}
 	p, err := plan.Find(f.catalog(target), plan.Request{})
 	must(f.t, err)
 	var got clusterdata.Data
-	must(f.t, b.ClusterData(f.t.Context(), p, got.Add))
+	must(f.t, location.ClusterData(f.t.Context(), p, got.Add))
 	var current strings.Builder
 	_, err = clusterdata.Capture(f.runner.clusterSource(), nil, 0, &current)
 	must(f.t, err)

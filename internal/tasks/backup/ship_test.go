@@ -139,7 +139,7 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 			f.wantPoint(f.targets[1], plan.Request{}, duringOutage)
 			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
 				s.HeldBytes == 0 || f.status(1).Log.UnprotectedFor != 0 {
-				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, f.status(1).Log)
+				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error, held journals and 5 minutes unprotected in the first target, and the other up to date", fault, s, f.status(1).Log)
 			}
 			f.restart()
 			f.change(5)
@@ -152,6 +152,9 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 	}
 }
 
+// During an outage of the target, the test writes more than HeldLogBytesMax, so that the database
+// discards journals that were not shipped. Once the target is back, an incremental backup must
+// close the resulting gap.
 func TestShip_ReportsAndClosesAGap(t *testing.T) {
 	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
@@ -228,6 +231,8 @@ func TestShip_DetectsLostFiles(t *testing.T) {
 	}
 }
 
+// Each disruption must start a new timeline, and leave the old one restorable. older is a copy of
+// the node's disk from before the last commits that were shipped.
 func TestShip_StartsNewTimeline(t *testing.T) {
 	skipIfShort(t)
 	for name, disrupt := range map[string]func(f *fixture, older *memfs.FS){
@@ -273,6 +278,8 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 	}
 }
 
+// The test sets compareLogBytesMin to 1, so that even a small log is compared with the changed
+// pages; see backupRun.logSuffices.
 func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 6, 1, func(f *fixture) {

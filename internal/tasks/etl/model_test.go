@@ -55,7 +55,7 @@ type model struct {
 	resetTerms map[string]uint64 // the term of the last reset of each transform
 	// staleOwners has the stop functions of Runs whose ownership was taken over.
 	staleOwners []func() error
-	acceptsLong bool // the destination accepts long values; guarded by the store's lock
+	acceptsLong bool // the destination accepts long values; guarded by the lock of the loadtest.Store
 }
 
 // run takes 100 random steps, stops all faults, and checks the result. faults and confirmFaults
@@ -95,6 +95,10 @@ func (m *model) run(faults, confirmFaults *rand.Rand) {
 	}
 }
 
+// step takes one random action, with the percentages that the thresholds give. In the order of the
+// cases, it writes documents, deletes one, lets time pass, saves the progress, changes the owner,
+// edits the definition, resets a transform, toggles whether the destination accepts long values, or
+// retries all dead letters.
 func (m *model) step() {
 	randomID := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
 	switch action := m.rand.IntN(100); {
@@ -153,10 +157,10 @@ func (m *model) checkState() {
 				letter, failed, err := m.deadLetterList().Get(tx, deadletter.Key{ID: id, Script: transform})
 				m.must(err)
 				if failed && (!exists || !letter.Dead || letter.ChangeVector != d.ChangeVector) {
-					m.t.Errorf("%s has the outdated dead letter %+v", id, letter)
+					m.t.Errorf("%s has the dead letter %+v, want none, or one for the current version that awaits no retry", id, letter)
 				}
 				if got := latest[id].ChangeVector; !failed && got != d.ChangeVector {
-					m.t.Errorf("%s is at %q, has no dead letter, and the destination of %s has %q", id, d.ChangeVector, transform, got)
+					m.t.Errorf("%s has the version %q and no dead letter, but transform %s last delivered %q; want the current version", id, d.ChangeVector, transform, got)
 				}
 			}
 		}
@@ -167,6 +171,9 @@ func (m *model) checkState() {
 	}
 }
 
+// checkOnceAndInOrder checks that the versions of each document arrived in strictly increasing
+// order. A reset sends documents again, so it checks each transform and each Mark.Epoch separately.
+// It identifies a version by the etag in its change vector.
 func (m *model) checkOnceAndInOrder() {
 	last := map[string]int{}
 	for _, d := range m.destination.Record().Deliveries {
@@ -177,7 +184,7 @@ func (m *model) checkOnceAndInOrder() {
 		m.must(err)
 		key := d.Transform + " " + mark.Epoch + " " + d.ID
 		if etag <= last[key] {
-			m.t.Errorf("%s: version %d comes after %d, in load %d of term %d", key, etag, last[key], d.At.Number, d.At.Term)
+			m.t.Errorf("%s: version %d arrived after version %d, in load %d of term %d; want each version once, in order", key, etag, last[key], d.At.Number, d.At.Term)
 		}
 		last[key] = etag
 	}

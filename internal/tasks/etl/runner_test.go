@@ -34,6 +34,9 @@ func (n *node) injectFault(fault loadtest.Fault, onlyLoads bool) {
 // Each dead letter is compared as its ID, step, line, whether it has the script's error, and the
 // start of its input. A dead letter goes away when its document is fixed, when it is discarded,
 // when a retry succeeds, and when its transform is removed. It stays if a retry fails.
+//
+// The wanted status, once the first three dead letters are gone, is Idle, with 39 documents
+// processed and 3 failures in the first batch.
 func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 40, func(i int) string { return map[int]string{3: `,"Bad":true`, 17: `,"Long":true`, 30: `,"Long":true`}[i] })
@@ -56,7 +59,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.retryAll()
 		n.wantCounts(39, 0)
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf("status = %+v, want Idle with 39 processed and 3 failed in Batches[0]", s)
 		}
 		n.put("orders/3", `"Bad":true`)
 		n.wantCounts(39, 1)
@@ -66,6 +69,9 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 	})
 }
 
+// The destination refuses every fourth document, but names only the first of them in each batch.
+// Sending the rest of the batch again after each refusal would add up to far more than 20 times the
+// documents.
 func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
@@ -95,7 +101,7 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 			advanceClock(time.Second)
 			status := n.status()
 			if status.DeadLetters != wantLetters || !strings.HasPrefix(status.Reason, wantReason) || (status.State == etl.Paused) != (wantReason != "") {
-				t.Fatalf("%d dead letters, %s for %q; want %d and %q", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
+				t.Fatalf("%d dead letters, state %s, reason %q; want %d dead letters, and a pause with the reason %q unless that is empty", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
 			}
 			if wantReason == "" {
 				return
@@ -130,9 +136,10 @@ func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
 	})
 }
 
-// The delays in the loop are in seconds, before a jitter of up to 20%. The reason has "***" because
-// the word "destination" is a secret (see node.task). The last batch has 5 documents because the
-// Busy fault halved the batch of 10.
+// The delays in the loop are in seconds, before a jitter of up to 20%. During each delay, the
+// wanted status is Retrying with a lag of 10 documents, and the task must have reported an error to
+// its Ownership. The reason has "***" because the word "destination" is a secret (see node.task).
+// The last batch has 5 documents because the Busy fault halved the batch of 10.
 func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	withNode(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
 		n.putMany(0, 10, validFields)
@@ -145,7 +152,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
-				t.Fatalf("unexpected status %+v", s)
+				t.Fatalf(`status = %+v (reported: %v), want Retrying with reason "the *** is down", a lag of 10 documents and a non-nil report`, s, n.ownership.lastReported())
 			}
 			advanceClock(wait)
 		}
@@ -163,19 +170,22 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	})
 }
 
+// The wanted status has a Reason that mentions first the driver's panic, and then the timeout of
+// the load that hangs (loadTimeout, 10 minutes). Finally, Run must stop promptly although a load
+// ignores its context.
 func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 3, validFields)
 		n.injectFault(loadtest.Panics, false)
 		n.start()
 		if s := n.status(); !strings.Contains(s.Reason, "panicked") {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf(`status = %+v, want a reason containing "panicked"`, s)
 		}
 		n.injectFault(loadtest.Hangs, true)
 		n.start()
 		advanceClock(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
-			t.Errorf("unexpected status %+v", s)
+			t.Errorf(`status = %+v, want a reason ending in "has not answered within 10m0s"`, s)
 		}
 		n.injectFault(loadtest.Late, true)
 		n.start()
@@ -257,7 +267,8 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 }
 
 // The first run starts at once. New documents and a requested retry then wait for the next
-// scheduled run, even after a takeover.
+// scheduled run, even after a takeover. In the meantime, the wanted status is Idle with a NextTry
+// at half past the hour, and no destination may be open.
 func TestRun_FollowsOlapSchedule(t *testing.T) {
 	withNode(t, etl.Settings{FileDocumentsMax: 4}, func(n *node) {
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Script = connection.Olap, "30 * * * *", ""
@@ -272,7 +283,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.wantCounts(9, 1)
 		s := n.status()
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().Open != 0 {
-			t.Fatalf("unexpected status %+v", s)
+			t.Fatalf("status = %+v (destination open: %v), want Idle, NextTry at minute 30 and 0 open", s, n.destination.Record().Open)
 		}
 		advanceClock(time.Until(s.NextTry))
 		n.wantCounts(12, 0)
@@ -301,7 +312,8 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 }
 
 // The test builds the largest possible progress. Its texts consist of quotes, which grow when JSON
-// is nested in JSON.
+// is nested in JSON. Package job adds an error message of up to 1024 bytes, and the test leaves a
+// margin of 256 bytes.
 func TestProgress_FitsTheClusterState(t *testing.T) {
 	allQuotes := strings.Repeat(`"`, 4096)
 	var p etl.Progress

@@ -42,6 +42,9 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	}
 }
 
+// The paused index has two of the three shops in Ulm. The delete fails while the index is stale.
+// With AllowStale it deletes those two shops, and once the index has caught up, it deletes the
+// third.
 func TestDelete_WaitsForTheIndex(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
@@ -86,6 +89,6 @@ func TestChange_SharesMemoryLimit(t *testing.T) {
 		t.Errorf("Run() below the memory limit = %d, %v; want 3", total, err)
 	}
 	if left := matchBytes.Load(); left != 0 {
-		t.Errorf("%d bytes are held by changes that have ended", left)
+		t.Errorf("MatchBytes() = %d after all operations have ended, want 0", left)
 	}
 }

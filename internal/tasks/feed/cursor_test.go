@@ -66,6 +66,9 @@ func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	})
 }
 
+// The cursor reads a, b and c, and only b is done. Document a is then written again. After Rewind,
+// the cursor yields the open row c, the unread row d, and the new version of a in place of the old
+// one.
 func TestCursor_RewindYieldsOpenRowsAgain(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "a", "b", "c", "d")
@@ -169,7 +172,9 @@ func TestPosition_DeliversResolvedConflict(t *testing.T) {
 	c.openCursor(itemsSource, second.position()).wantIDs("torn")
 }
 
-// After older files are restored, etags are reused, under the same database ID or a new one.
+// After older files are restored, etags are reused, under the same database ID or a new one. The
+// test simulates the restore with an empty disk. It opens the database first with the same ID, and
+// then with another.
 func TestPosition_MissesNothingAfterFilesAreRolledBack(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "1", "2", "3")
@@ -188,7 +193,7 @@ func TestPosition_MissesNothingAfterFilesAreRolledBack(t *testing.T) {
 	a.put("Items", "newer")
 	c = a.openCursor(itemsSource, position)
 	if got := c.consume(1); got[0] != "new" {
-		t.Errorf("first document after the rollback = %s, want new", got)
+		t.Errorf("first document after the rollback = %s, want the document with the ID \"new\"", got)
 	}
 	a.openCursor(itemsSource, c.position()).wantIDs("newer")
 }
@@ -219,18 +224,18 @@ func TestPosition_StaysSmallInLongBacklog(t *testing.T) {
 	}
 	for _, r := range g.replicas {
 		if lag, err := feed.MeasureLag(r.DB, itemsSource, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
-			t.Errorf("lag on %s = %+v, %v; want exactly the remaining documents", r.tag, lag, err)
+			t.Errorf("lag on %s = %+v, %v; want the exact count of the 7500 unhandled documents, with Oldest set", r.tag, lag, err)
 		}
 	}
 	restarted, err := feed.Start(a.DB, "")
 	must(t, err)
 	if got := b.openCursor(itemsSource, a.openCursor(itemsSource, restarted).position()).consume(1); got[0] != "items/0" {
-		t.Errorf("first document after a restart = %s, want items/0", got)
+		t.Errorf("first document after starting again from the beginning = %s, want items/0", got)
 	}
 }
 
-// startAsync runs f in a goroutine, and returns a function that reports whether f has returned once
-// all goroutines are idle.
+// startAsync runs f in a goroutine. The function that it returns waits until all goroutines are
+// blocked or have ended, and then reports whether f has returned.
 func startAsync(t *testing.T, f func(context.Context) error) func() bool {
 	t.Helper()
 	ended := make(chan struct{})
@@ -269,7 +274,7 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 		c.consume(noLimit)
 		a.Close()
 		if err := c.Await(t.Context()); err == nil {
-			t.Error("Await of a closed database succeeds")
+			t.Error("Await() on a closed database = nil, want an error")
 		}
 	})
 }
@@ -303,6 +308,10 @@ func (r fakeReplicas) set(etag int64, live bool) {
 	close(before.changed)
 }
 
+// Until the other replica has row a, the position has no cut, and both AwaitReplication and Await
+// block. That replica then stays at etag 1, and never gets row b. AwaitReplication does not wait
+// for b while the replica is not live. Once the replica is live again, AwaitReplication times out
+// once, and does not wait again for row c.
 func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, others := newGroup(t, 1).replicas[0], fakeReplicas{make(chan fakeReplicasState, 1)}
@@ -315,10 +324,10 @@ func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 		cutBeforeReplication := feed.ChangeVector(c.position())
 		replicated, woken := startAsync(t, c.AwaitReplication), startAsync(t, c.Await)
 		if cutBeforeReplication != "" || replicated() || woken() {
-			t.Error("the cursor did not wait for the other replica")
+			t.Error("before the row is replicated, want no cut in the position, and both AwaitReplication and Await to block")
 		}
 		if others.set(1, true); !replicated() || !woken() || feed.ChangeVector(c.position()) == "" {
-			t.Error("the cursor did not advance after the row was replicated")
+			t.Error("after the row is replicated, want both AwaitReplication and Await to return, and a cut in the position")
 		}
 		a.put("Items", "b")
 		c.wantIDs("b")

@@ -12,6 +12,8 @@ import (
 
 const idA, idB = "AAAAAAAAAAAAAAAAAAAAAA", "BBBBBBBBBBBBBBBBBBBBBB"
 
+// newVector returns a vector with the etag a for replica A and the etag b for replica B. It omits
+// an entry whose etag is 0.
 func newVector(a, b int64) vector {
 	return withoutZeros(vector{}.With("A", a, idA).With("B", b, idB))
 }
@@ -40,7 +42,7 @@ func TestFormat_MatchesSampleAndRejectsTruncation(t *testing.T) {
 	}
 	for n := 1; n < len(sampleText); n++ {
 		if _, err := decode(sampleText[:n]); err == nil {
-			t.Errorf("the first %d bytes are read as a position", n)
+			t.Errorf("decode() accepted the first %d bytes of sampleText, want an error", n)
 		}
 	}
 }

@@ -26,6 +26,9 @@ type taskTracker struct {
 	overdue bool
 }
 
+// wantsTombstones reports whether tombstones and other deletion markers must be retained for the
+// task, because it reads deletes, counters or time series. A task that reads revisions needs none,
+// because a delete is a revision too.
 func (t *taskTracker) wantsTombstones() bool {
 	return (t.task.Source.Deletes || t.task.Source.hasExtensions()) && !t.task.Source.Revisions
 }
@@ -89,8 +92,9 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	if key := source.bookmarkKey(t.position.epoch); key != t.bookmarkKey {
 		t.bookmarkKey, t.etag, t.rowsSinceBookmark = key, 0, 0
 	}
-	// If listedBound is empty, no later owner can retract anything, so the rows up to closedEtag
-	// are final.
+	// If listedBound is empty, a later owner has nothing to remove from the position (see
+	// position.retract). The rows up to closedEtag then stay handled whichever replica takes over,
+	// and can be skipped without reading them.
 	if t.etag = max(t.etag, bookmark); len(t.position.listedBound) == 0 && closedEtag > t.etag {
 		t.etag, t.rowsSinceBookmark = closedEtag, t.rowsSinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
 	}
@@ -130,27 +134,27 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 			return err
 		}
 	}
-	held, err := t.consumer.RetainedTombstones()
-	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.rowsSinceBookmark >= bookmarkRows) {
+	retained, err := t.consumer.RetainedTombstones()
+	if err == nil && t.etag > t.consumer.Position() && (retained > 0 || t.rowsSinceBookmark >= bookmarkRows) {
 		bookmarks := setBookmarks{}
 		if t.position.epoch != 0 {
 			bookmarks[t.bookmarkKey] = t.etag
 		}
 		if err = t.consumer.Acknowledge(ctx, t.etag, bookmarks); err == nil {
 			t.rowsSinceBookmark = 0
-			held, err = t.consumer.RetainedTombstones()
+			retained, err = t.consumer.RetainedTombstones()
 		}
 	}
 	if err != nil {
 		return err
 	}
-	overdue, reason := held > t.options.HeldTombstonesMax, ""
+	overdue, reason := retained > t.options.HeldTombstonesMax, ""
 	if overdue {
 		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.options.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
-			"task", t.task.Name, "tombstones", held)
+			"task", t.task.Name, "tombstones", retained)
 		if t.position.epoch != 0 { // epoch 0 means that the task has sent nothing yet, so it cannot miss a delete
 			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.bookmarkKey): 1}); err != nil {
 				return err

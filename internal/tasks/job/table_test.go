@@ -46,7 +46,7 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 		wantProcessed := func(want map[string]int64) {
 			t.Helper()
 			if diff := cmp.Diff(want, f.processedByJob()); diff != "" {
-				t.Errorf("(-want +got):\n%s", diff)
+				t.Errorf("jobs (-want +got):\n%s", diff)
 			}
 		}
 		startTime := time.Now()
@@ -103,7 +103,8 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 	})
 }
 
-// Each invalid configuration is logged, and does not keep the other jobs from being configured.
+// Each invalid configuration is logged: the first one does not keep Reconcile from reading the
+// others.
 func TestJobs_LogInvalidConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)
@@ -130,7 +131,7 @@ func TestJobs_HaveStableNamesAndValidPlacements(t *testing.T) {
 			"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution",
 		},
 			names); diff != "" {
-			t.Errorf("(-want +got):\n%s", diff)
+			t.Errorf("jobs (-want +got):\n%s", diff)
 		}
 	})
 }

@@ -15,8 +15,9 @@ type Lag struct {
 	Duration time.Duration
 }
 
-// backlog samples the database's last etag over time, to estimate the size and age of the changes
-// after any etag.
+// backlog holds samples of the database's last etag and bytes written, taken over time. It holds no
+// changes itself: the samples serve to estimate the size and age of the changes after any etag,
+// which another database still lacks.
 type backlog struct{ samples []backlogSample }
 
 // backlogSample records how much had been written to the database at one time. The first sample of
@@ -111,7 +112,7 @@ func (s *Set) Measure() error {
 	if err != nil {
 		return err
 	}
-	confirmed := s.external.minPosition(last)
+	acknowledged := s.external.minPosition(last)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
@@ -131,9 +132,9 @@ func (s *Set) Measure() error {
 			continue
 		}
 		l.mu.Lock()
-		confirmed = min(confirmed, l.state.Confirmed, l.state.Relayed)
+		acknowledged = min(acknowledged, l.state.Acknowledged, l.state.Relayed)
 		l.mu.Unlock()
 	}
-	s.backlog.trim(confirmed)
+	s.backlog.trim(acknowledged)
 	return nil
 }

@@ -61,8 +61,9 @@ func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 	}
 }
 
-// The documents letters/1 and offsets/1 are in bookkeeping collections, which must not leave the
-// cluster. The content that both attachments share must be transferred once.
+// The documents letters/1 and offsets/1 are in collections in which the cluster's tasks keep their
+// state (see docstore.IsBookkeeping), so they must not leave the cluster. The content that both
+// attachments share must be transferred once.
 func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(2)
@@ -79,7 +80,7 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		y.wantIDs("docs/1", "docs/2")
 		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
 			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
-			t.Errorf("peer status does not reflect the replication so far: %+v", status)
+			t.Errorf("peer status = %+v, want connected to B, no items behind, an acknowledgement and 1 content of 300000 bytes sent", status)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
@@ -210,9 +211,9 @@ func TestExchange_ResumesFromAnyNode(t *testing.T) {
 		settle()
 		task.wantRows(7, 0)
 
-		// A is still partitioned, and sends its 20 writes while B writes docs/8. The position that
-		// A reaches must not count as a position in B's feed, or B would skip docs/8 when it takes
-		// over.
+		// Node A of x (replicas[0]) is still partitioned, and sends its 20 writes while node B of x
+		// (replicas[1]) writes docs/8. The position that A reaches must not count as a position in
+		// B's feed, or B would skip docs/8 when it takes over.
 		task.connect(0, 0)
 		for range 20 {
 			x.replicas[0].put(t, "docs/7", `{}`)
@@ -249,8 +250,8 @@ func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
 	})
 }
 
-// A sender without saved progress, as after a takeover, offers a large backlog before sending it,
-// and skips the rows that the destination already has.
+// A sender without saved progress, as after a takeover, first asks the destination which documents
+// of a large backlog it already has (an offer), and skips those documents.
 func TestExchange_SkipsBacklogThatDestinationAlreadyHas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes several batches")
@@ -288,7 +289,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
 		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
-			t.Errorf("peer status does not reflect the replication so far: %+v", status)
+			t.Errorf("peer status = %+v, want disconnected, behind and not overdue, with 2 held tombstones", status)
 		}
 		task.connect(1, 1)
 		hub.wantTombstones(0)
@@ -365,15 +366,15 @@ func TestExchange_ConvergesDatabasesRestoredFromOneBackup(t *testing.T) {
 }
 
 func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
-	putClusterWide := func(t *testing.T, g *group, index int64, text string) {
+	putClusterWide := func(t *testing.T, g *group, raftIndex int64, text string) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		g.replicas[0].do(t, &database.ApplyClusterTx{
-			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
+			Tx: docstore.ClusterTx{Index: raftIndex, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
 		})
 	}
-	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
+	t.Run("a cluster-wide transaction wins even if its Raft index is lower than the other cluster's", func(t *testing.T) {
 		withEnv(t, func(env *testEnv) {
 			t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 			task := env.addSink(x, y).connect(0, 0)

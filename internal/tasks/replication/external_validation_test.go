@@ -23,12 +23,12 @@ import (
 
 // mockPeer acts as a database outside the group, and sends the messages that a test specifies.
 type mockPeer struct {
-	t       *testing.T
-	conn    *transport.Conn
-	batches int
+	t           *testing.T
+	conn        *transport.Conn
+	batchesSent int
 }
 
-// mockHello is the hello message of a mockPeer, which offers to send and receive all documents.
+// mockHello is the hello message of a mockPeer, which allows sending and receiving all documents.
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
 // mockVector is the change vector of a write by the mockPeer. Between groups, writes have the tag
@@ -53,7 +53,7 @@ func dialMockPeer(t *testing.T, g *group, session replication.Session) *mockPeer
 
 // send sends a batch, and waits until it is stored or refused.
 func (m *mockPeer) send(items ...bundle.Item) error {
-	m.batches++
+	m.batchesSent++
 	return m.roundTrip(replication.BatchKind, replication.EncodeBatch(items...))
 }
 
@@ -71,7 +71,7 @@ func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 			_ = m.conn.Close()
 			return &replication.RefusedError{Reason: string(body)}
 		case kind != replication.AckKind || json.Unmarshal(body, &ack) != nil:
-		case m.batches > 0 && ack.Answered == m.batches:
+		case m.batchesSent > 0 && ack.Answered == m.batchesSent:
 			return nil
 		}
 		for range ack.Wants {
@@ -119,10 +119,14 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 }
 
 // A sink that is limited to mine/* sends invalid batches, each of which must be refused as a whole,
-// with an error that contains want. It then tries to obtain the content of an attachment of
-// secret/1, first by requesting its hash, and then by attaching that hash to a document of its own.
-// The last batch is accepted, but the hub must drop the attachment and the document in a
-// bookkeeping collection, and must not adopt the sink's huge etag.
+// with an error that contains want. It also sends each kind of item for the document secret/2; the
+// group in the variable other only serves to produce those items.
+//
+// The sink then tries to obtain the content of an attachment of secret/1, first by requesting its
+// hash, after the empty acknowledgement with which a receiver begins, and then by attaching that
+// hash to a document of its own. The last batch is accepted, but the hub must drop the attachment
+// and the document in a bookkeeping collection (see docstore.IsBookkeeping), and must not adopt the
+// sink's huge etag.
 func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, other := env.t, env.addGroup(2), env.addGroup(1)

@@ -46,7 +46,7 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 	must(t, err)
 	for _, l := range c.set.States() {
 		if l.CaughtUpTo < stats.Documents.LastEtag {
-			t.Errorf("the handover to %s is incomplete: %+v", l.Tag, l)
+			t.Errorf("link to %s after the handover = %+v, want CaughtUpTo to have reached the last etag of C", l.Tag, l)
 		}
 	}
 	return got, purged
@@ -86,8 +86,8 @@ func TestSet_LaterDeleteWinsOverHandedOverWrite(t *testing.T) {
 	})
 }
 
-// A and B restart without C as a member. If they kept the change feed consumers of their links to
-// C, they could not purge the tombstone.
+// A and B restart without C as a member; the call of setTombstoneLimit only serves to restart them.
+// If they kept the change feed consumers of their links to C, they could not purge the tombstone.
 func TestSet_RemovesConsumersOfMembersThatLeftWhileClosed(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		g.wantSame()

@@ -33,29 +33,30 @@ type link struct {
 	state       LinkState
 	known       changevector.Vector // the receiver's known vector from its last acknowledgement
 	drainedEtag int64               // see markDrained
-	flow        linkFlow
+	throttle    linkThrottle
 }
 
 // LinkState is the status of the link to one other replica, the receiver. Its etags are those of
 // the local replica.
 //
-// Confirmed and Durable both describe this replica's own writes. Confirmed is the position in the
-// change feed that the receiver has acknowledged, and advances with every batch. Durable comes from
-// the receiver's known vector, which advances only with a batch that reaches the end of the feed: a
-// row that is written again moves to that end, so until then an earlier write may still be missing.
+// Acknowledged and Durable both describe this replica's own writes. Acknowledged is the position in
+// the change feed that the receiver has acknowledged, and advances with every batch. Durable comes
+// from the receiver's known vector, which advances only with a batch that reaches the end of the
+// feed: a row that is written again moves to that end, so until then an earlier write may still be
+// missing. The receiver is said to have confirmed the writes up to Durable.
 type LinkState struct {
 	Member
-	Connected  bool
-	Feeding    bool      // this node is the receiver's mentor, and is catching it up
-	Standby    bool      // another node is the mentor, so this one sends nothing
-	Since      time.Time // when this node started replicating to the receiver
-	LastWrite  time.Time // when the receiver was last sent a write made on this node
-	Confirmed  int64     // the receiver needs no more local writes up to this etag
-	Durable    int64     // the receiver durably has all local writes up to this etag
-	CaughtUpTo int64     // the receiver has all changes up to this etag, including those of other replicas
-	Relayed    int64     // the receiver needs no relayed changes from this node up to this etag
-	IsRelaying bool      // this node relays the changes of other replicas without much delay
-	// the changes after Confirmed
+	Connected    bool
+	Feeding      bool      // this node is the receiver's mentor, and is catching it up
+	Standby      bool      // another node is the mentor, so this one sends nothing
+	Since        time.Time // when this node started replicating to the receiver
+	LastWrite    time.Time // when the receiver was last sent a write made on this node
+	Acknowledged int64     // the receiver needs no more local writes up to this etag
+	Durable      int64     // the receiver durably has all local writes up to this etag
+	CaughtUpTo   int64     // the receiver has all changes up to this etag, including those of other replicas
+	Relayed      int64     // the receiver needs no relayed changes from this node up to this etag
+	IsRelaying   bool      // this node relays the changes of other replicas without much delay
+	// the changes after Acknowledged
 	Behind         Lag
 	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
 	Overdue        bool  // the receiver has been offline for so long that no tombstones are retained for it
@@ -70,7 +71,7 @@ func (l *link) run(ctx context.Context) {
 		return
 	}
 	defer consumer.Close()
-	l.updateState(func(s *LinkState) { s.Confirmed = consumer.Position() })
+	l.updateState(func(s *LinkState) { s.Acknowledged = consumer.Position() })
 	for l.isLeaving {
 		if l.checkRetention(ctx, consumer); retry.Sleep(ctx, backoffMax) != nil {
 			return
@@ -174,7 +175,8 @@ type session struct {
 	acks            chan ack   // capacity inFlightMax
 	readErr         chan error // capacity 1
 	inFlight        int        // unacknowledged batches and offers
-	peerKnown       changevector.Vector
+	// peerKnown is the receiver's known vector, from the handshake or its last acknowledgement.
+	peerKnown changevector.Vector
 	// knownChanged comes from Set.nextKnownChange. It is obtained before a batch is read, so that
 	// no wakeup is lost.
 	knownChanged  <-chan struct{}
@@ -204,9 +206,10 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	} else if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // the session's error gives the cause
+	// An error from Close is ignored, because the session's own error says why it ended.
+	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	sealed, response, outdated, err := l.handshake(ctx, conn)
+	sealed, response, missedDeletes, err := l.handshake(ctx, conn)
 	if sealed != nil {
 		defer sealed.wipe()
 	}
@@ -229,7 +232,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	}
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
-	if outdated {
+	if missedDeletes {
 		s.reader.staleUpTo = peerKnown.Latest(db.Store().LastWriter()).Etag
 	}
 	l.updateState(func(s *LinkState) { s.Feeding, s.Standby = response.Feed, false })
@@ -296,7 +299,7 @@ func (s *session) run(ctx context.Context) error {
 			if s.inFlight == 0 {
 				s.deliveredEtag = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.updateState(func(st *LinkState) {
-					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
+					st.Acknowledged, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
 				})
 				s.markDrained(s.reader.at.Own)
 			}
@@ -398,8 +401,10 @@ func (s *session) handleAck(a ack) error {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}
 	s.deliveredEtag = min(a.To.Own, a.To.Relayed)
-	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.deliveredEtag })
-	s.confirm(known) // Do this last, because it wakes the bulk loads that wait for Confirmed.
+	s.updateState(func(st *LinkState) { st.Acknowledged, st.Relayed = a.To.Own, s.deliveredEtag })
+	// Do this last, because it wakes the bulk loads that wait for LinkState.Acknowledged to
+	// advance.
+	s.confirm(known)
 	return nil
 }
 

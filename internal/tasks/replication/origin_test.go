@@ -128,8 +128,11 @@ func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
 	})
 }
 
-// The source never learns that its expiration has lost, and completes the delete. That takes two
-// purges: the first completes the tentative delete, and the second removes the tombstone.
+// An expiration is a tentative delete: it writes a tombstone, but leaves the document's extensions
+// stored in case a concurrent version wins (see docstore/tentative.go). Replication runs only from
+// x to y, so x never learns that its expiration has lost against the update on y, and completes the
+// delete. That takes two purges: the first deletes the extensions, and the second removes the
+// tombstone. y must keep the document with its extensions.
 func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)
@@ -349,7 +352,7 @@ func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 // A cluster-wide transaction puts txBody, or deletes the document if txBody is empty. The version
 // that it replaces on B must be kept as a revision if it is a user's concurrent put, but not if it
 // only differs by a counter.
-func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
+func TestSet_KeepsLoserOfConflictWithClusterTxAsRevision(t *testing.T) {
 	check := func(txBody string, hasConcurrentPut bool) {
 		t.Helper()
 		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
@@ -378,7 +381,7 @@ func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
 	check(freshBody, false)
 }
 
-func TestSet_TransactionOverrulesExpiration(t *testing.T) {
+func TestSet_ClusterTxOverrulesExpiration(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t
 		g.replicas[0].putStale(t)

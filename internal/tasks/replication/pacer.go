@@ -31,13 +31,13 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 }
 
 // pace blocks until the next step of feeding the replica on the node with the given tag is due, or
-// ctx ends. It reports whether the node is busy, in which case the step should send only a small
-// batch. If client writes are waiting for that replica to catch up (see isNeededForWrites), pace
-// returns false at once.
+// ctx ends. It reports whether this node, the mentor's, is busy, in which case the step should send
+// only a small batch. If client writes are waiting for that replica to catch up (see
+// isNeededForWrites), pace returns false at once.
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.opts.Pacer != nil && !s.isNeededForWrites(tag) {
 		pause, busy := s.opts.Pacer.reserve()
-		if pause <= 0 || retry.Sleep(ctx, min(pause, loadWindow)) != nil {
+		if pause <= 0 || retry.Sleep(ctx, min(pause, busyWindow)) != nil {
 			return busy
 		}
 	}
@@ -51,7 +51,7 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
-	if since := now.Sub(p.sampledAt); since >= loadWindow {
+	if since := now.Sub(p.sampledAt); since >= busyWindow {
 		count := p.requests()
 		// After a long gap between samples, a few requests suffice to count as busy. That errs in
 		// favor of the clients.

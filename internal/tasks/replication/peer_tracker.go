@@ -13,11 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// externalPrefix, followed by the name of a link, names the link's change feed consumer.
+// externalPrefix, followed by the name of a Link, names the Link's change feed consumer. Followed
+// by a digest, it is the key of a stored position in the feed of a database outside the group (see
+// importer.positionKey and exchange.furthestKey).
 const externalPrefix = "external/"
 
 // peerTracker is the goroutine that publishes and stores this replica's records of external
-// destinations, and retains tombstones for them. It runs while any link sends.
+// destinations, and retains tombstones for them. It runs while any link sends. In this file, a link
+// is always an external Link.
 type peerTracker struct {
 	*externalState
 	consumers map[string]*database.Consumer // by link name
@@ -180,9 +183,9 @@ func (t *peerTracker) publishLocked(save saveDestinations) {
 		if p.isChanged && len(p.Streams) > 0 {
 			t.published++
 			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
-			p.publishSeq, p.isChanged, p.isStored = t.published, false, false
+			p.publishSeq, p.isChanged, p.isRecordStored = t.published, false, false
 		}
-		if p.record != nil && !p.isStored {
+		if p.record != nil && !p.isRecordStored {
 			save[key] = p.record
 		}
 	}
@@ -209,7 +212,7 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	})
 	for key := range save {
 		if p := t.peers[key]; p != nil {
-			p.isStored = true
+			p.isRecordStored = true
 		}
 	}
 	return nil

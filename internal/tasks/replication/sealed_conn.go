@@ -21,8 +21,9 @@ import (
 type sealedConn struct {
 	*transport.Conn
 	sendKeys, receiveKeys *crypt.ExternalKeys // nil if the database is not encrypted
-	// the nonce of the opening request, followed by the nonce of the openResponse once there is one
-	session               string
+	// sessionNonces identifies the session. It is the nonce of the opening request, followed by the
+	// nonce of the openResponse once there is one.
+	sessionNonces         string
 	localSide, remoteSide byte   // clientSide or serverSide
 	sent, received        uint64 // numbers of sealed messages so far, which serve as sequence numbers
 }
@@ -42,8 +43,8 @@ var errKeyMismatch = errors.New("the replicas of this encrypted database have di
 var errRedacted = errors.New("the other node cannot go on: see its log")
 
 // newSealedConn returns a sealedConn for one side of a session.
-func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, session string) *sealedConn {
-	sealed := &sealedConn{Conn: conn, localSide: localSide, remoteSide: remoteSide, session: session}
+func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, requestNonce string) *sealedConn {
+	sealed := &sealedConn{Conn: conn, localSide: localSide, remoteSide: remoteSide, sessionNonces: requestNonce}
 	if s.opts.Keys != nil {
 		sealed.sendKeys, sealed.receiveKeys = s.opts.Keys(), s.opts.Keys()
 	}
@@ -70,7 +71,7 @@ func (s *Set) newNonce() string {
 // associatedData returns the AEAD associated data of a message. It binds the message to its
 // session, direction, kind and sequence number, so it cannot be replayed elsewhere.
 func (c *sealedConn) associatedData(side, kind byte, number uint64) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), c.session...)
+	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), c.sessionNonces...)
 }
 
 // Send seals and sends a message.
@@ -87,8 +88,8 @@ func (c *sealedConn) Send(kind byte, body []byte) error {
 	return c.Conn.Send(kind, sealed)
 }
 
-// Receive waits for a message and opens it. Refusals are in plaintext, because the refusing node
-// may not have the key.
+// Receive waits for a message, and authenticates and decrypts it. Refusals are in plaintext,
+// because the refusing node may not have the key.
 func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
 	kind, body, err = c.Conn.Receive()
 	if err != nil || c.receiveKeys == nil || kind == refuseKind {

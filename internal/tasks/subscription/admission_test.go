@@ -101,7 +101,7 @@ func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 		cancel()
 		wantConnects(t, context.Canceled.Error(), canceled)
 		if s := n.hub.Status("orders"); len(s.Workers) != 3 || s.Workers[0].Waiting || !s.Workers[1].Waiting || s.InFlight != 1 {
-			t.Errorf("unexpected Status() = %+v", s)
+			t.Errorf("Status() = %+v, want 3 workers, the first accepted and the second waiting, and 1 document in flight", s)
 		}
 		w.Close()
 		wantConnects(t, "accepted", first)
@@ -139,6 +139,8 @@ func TestConnect_TakeOverWaitsForBatchInFlight(t *testing.T) {
 	})
 }
 
+// The limit applies to all subscriptions of the database together. A worker that closes frees its
+// place, and may be closed twice.
 func TestConnect_RefusesWorkersBeyondTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t, nil, subscription.Options{ConnectionsMax: 2})
@@ -166,6 +168,8 @@ func TestConnect_WaitsUntilTaskIsClaimed(t *testing.T) {
 	})
 }
 
+// Each subscription is named after the reason why its workers end. Assignment.Mentor is the
+// preferred node of a task, so setting it to B moves the task away. "7-1" is an arbitrary batch ID.
 func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -249,7 +253,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 			w.Release(w.batch.ID)
 		}
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
-			t.Errorf("unexpected Status() = %+v", s)
+			t.Errorf(`Status() = %+v, want Trouble "target is down", 1 error and no worker for Drop to end`, s)
 		}
 		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.wantBatch("a b").batch.ID, nil), "not in flight")
 		w.ack("b")

@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
+// A document is delivered again if its worker disconnects, if it is written again, or if the task
+// fails over before the acknowledgement. At the end, the status must show 7 acknowledged documents
+// (a, b, c, c, a, d and e), and one worker, which has handled the last of them.
 func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -42,7 +45,7 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 		_ = wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
 		task.connect(workerOptions{}).wantBatch("e").ack().wantBatch("")
 		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
-			t.Errorf("unexpected result %+v", s)
+			t.Errorf("Status() = %+v, want running with 7 delivered and one worker with 1 delivered", s)
 		}
 	})
 }
@@ -93,7 +96,8 @@ func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 }
 
 // A worker with CloseWhenNoDocsLeft is not closed while another worker has a batch in flight,
-// because that batch may return to the queue.
+// because that batch may return to the queue. When it is closed, its error must have NoDocsLeft
+// set, and not CanReconnect.
 func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -104,7 +108,7 @@ func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 		other.Close()
 		_, err := w.wantBatch("a").ack().Next(t.Context())
 		if closed := wantError[*subscription.ClosedError](t, err, "no documents"); closed.CanReconnect || !closed.NoDocsLeft {
-			t.Errorf("unexpected result %+v", closed)
+			t.Errorf("ClosedError = %+v, want NoDocsLeft true and CanReconnect false", closed)
 		}
 	})
 }
@@ -120,12 +124,13 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		if data := withDeletes.wantBatch("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
 			t.Errorf("item = %s, want it marked @deleted", data)
 		}
-		// A delete that waits for a retry is delivered even after its tombstone is purged.
+		// A delete that waits for a retry is delivered even after its tombstone is purged. The
+		// purge must remove exactly that one tombstone.
 		withDeletes.ack("a")
 		purge := database.PurgeTombstones{BatchMax: 10}
 		purge.Limits.Tombstones = 100
 		if n.db.MustDo(&purge); purge.Out.Tombstones != 1 {
-			t.Fatalf("unexpected result %+v", purge.Out)
+			t.Fatalf("purge result = %+v, want 1 tombstone", purge.Out)
 		}
 		withDeletes.wantBatchAfter(time.Second, "a").ack().wantBatch("")
 	})
@@ -145,6 +150,8 @@ func TestDelayed_DeliversDocumentOnceAfterRefresh(t *testing.T) {
 	})
 }
 
+// A polled batch stays in flight until it is acknowledged or its visibility timeout, which Extend
+// can prolong, expires. Once all batches are acknowledged, the status must list no workers.
 func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -174,7 +181,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if poll(""); len(n.hub.Status("orders").Workers) > 0 {
-			t.Errorf("unexpected result %+v", n.hub.Status("orders"))
+			t.Errorf("Status() after the poll = %+v, want no workers", n.hub.Status("orders"))
 		}
 	})
 }

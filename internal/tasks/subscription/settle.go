@@ -30,6 +30,8 @@ type result struct {
 }
 
 // settle applies the result of a batch, and returns the number of handled documents.
+//
+// The calls of mutation.Is in this file select deliberate bugs, which only mutation tests enable.
 func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) {
 	for _, e := range batch {
 		for _, group := range e.orderGroups() {
@@ -57,10 +59,13 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	return 0
 }
 
-// acknowledge completes the entries of an acknowledged batch, except for those that have failed. To
-// keep the order, an entry that follows a failed entry of the same document or ordering key stays
-// queued, and is redelivered after the failed one. That happens whatever the worker has reported
-// for the later entry, and does not count as a failed delivery of it.
+// acknowledge completes the entries of an acknowledged batch, except for the entries that have
+// failed. failed is keyed by case-folded document ID, which is also the name of an entry's first
+// group.
+//
+// To keep the order, an entry that follows a failed entry of the same document or ordering key
+// stays queued, and is redelivered after the failed one. That happens whatever the worker has
+// reported for the later entry, and does not count as a failed delivery of it.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
 	q.round++
 	for _, e := range batch {
@@ -117,7 +122,7 @@ func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	}
 	record := q.store(e, now, failure.Error)
 	record.Dead, record.NextTry = true, time.Time{}
-	delete(q.stored, q.recordKey(e.id, e.vector))
+	delete(q.storedRetries, q.recordKey(e.id, e.vector))
 	q.remove(e)
 }
 
@@ -140,17 +145,17 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 	if e.open {
 		q.dropped = append(q.dropped, e.etag)
 	}
-	e.open, e.stored, q.stored[key] = false, true, e
+	e.open, e.storedAsRetry, q.storedRetries[key] = false, true, e
 	return record
 }
 
 // unstore schedules the removal of the entry's retry record, if it has one.
 func (q *queue) unstore(e *entry) {
-	if e.stored {
+	if e.storedAsRetry {
 		key := q.recordKey(e.id, e.vector)
-		delete(q.stored, key)
+		delete(q.storedRetries, key)
 		q.scheduleWrite(key, nil)
-		e.stored = false
+		e.storedAsRetry = false
 	}
 }
 
@@ -167,17 +172,17 @@ func (q *queue) scheduleWrite(key deadletter.Key, record *deadletter.Entry) {
 // the database as retries with no failed delivery, which closes their rows. Otherwise one failing
 // ordering key would stall all others for the duration of its backoff.
 func (q *queue) spillBlocked(now time.Time) {
-	if q.compact(); !q.isReadAheadFull() || len(q.stored) == 0 {
+	if q.compact(); !q.isReadAheadFull() || len(q.storedRetries) == 0 {
 		return
 	}
 	q.round++
 	for _, e := range q.entries {
 		isBlocked := e.isBlocked(q.round)
-		if e.inFlight || !isBlocked && (!e.stored || !e.due.After(now)) {
+		if e.inFlight || !isBlocked && (!e.storedAsRetry || !e.due.After(now)) {
 			continue
 		}
 		e.block(q.round)
-		if !e.stored {
+		if !e.storedAsRetry {
 			e.due = now
 			q.store(e, now, "waiting for the retry of an earlier document with the same ordering key")
 		}

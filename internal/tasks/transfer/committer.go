@@ -78,6 +78,8 @@ func (c *committer) currentReport(message string) Report {
 // Some items may remain, because a faulty item aborted the bulk write or because they need their
 // own cluster commands. They are then written one by one in file order. The import thus stops
 // exactly at the first problem beyond the limit, with everything before it written.
+//
+// mutation.ReportImportEarly is a deliberate bug that only mutation tests enable.
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file
@@ -170,7 +172,7 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 		c.markWritten(commands...)
 	}
 	for part := range slices.Chunk(exchanges, exchangesMax) {
-		if err := c.writeExchanges(ctx, part); err != nil {
+		if err := c.writeCompareExchange(ctx, part); err != nil {
 			return err
 		}
 		c.markWritten(part...)
@@ -189,7 +191,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})
 	case e.exchange != nil:
-		err = c.writeExchanges(ctx, []*entry{e})
+		err = c.writeCompareExchange(ctx, []*entry{e})
 	case e.clusterOp != nil && !c.importer.options.DryRun:
 		err = e.clusterOp()
 	}
@@ -222,7 +224,7 @@ func (c *committer) writeCommands(ctx context.Context, entries []*entry) error {
 	return c.importer.db.Do(ctx, &batchCmd)
 }
 
-func (c *committer) writeExchanges(ctx context.Context, entries []*entry) error {
+func (c *committer) writeCompareExchange(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return nil
 	}

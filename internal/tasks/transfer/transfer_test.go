@@ -88,9 +88,9 @@ type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// A slow reader of an export must not block writes. When the writes need the memory that the
-// export's snapshot holds, the export continues from a newer snapshot, and the file still has every
-// document.
+// A client that reads an export slowly must not block writes to the database. When those writes
+// need the memory that the export's snapshot retains, the export continues from a newer snapshot,
+// and the file still has every document.
 func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
@@ -106,20 +106,20 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 			put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"n":0,"pad":%q}`, pad))
 		}
 		var file bytes.Buffer
-		writes := 0
-		slowWriter := writerFunc(func(p []byte) (int, error) {
-			for range 40 { // writes while the client is not reading
-				writes++
-				put(t, db, fmt.Sprintf("docs/%d", writes*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, writes, pad))
+		puts := 0
+		slowClient := writerFunc(func(p []byte) (int, error) {
+			for range 40 { // the database is written to before the client accepts each piece of the export
+				puts++
+				put(t, db, fmt.Sprintf("docs/%d", puts*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, puts, pad))
 			}
 			return file.Write(p)
 		})
-		report, err := transfer.Export(t.Context(), db, nil, slowWriter, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
+		report, err := transfer.Export(t.Context(), db, nil, slowClient, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "newer snapshot") {
-			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", writes, report)
+			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", puts, report)
 		}
 		copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 		if _, err := transfer.Import(t.Context(), copied, nil, &file,
@@ -132,7 +132,9 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	}
 }
 
-// Export and Import stop when their context is canceled or the file fails.
+// Export stops when writing the file fails, and when its context is canceled. Import stops when
+// reading the file fails, and keeps the documents that it has written so far. The file for the
+// import is the part that the canceled export wrote.
 func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	for i := range 3000 {
@@ -141,18 +143,18 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	errDiskFull := errors.New("no room")
 	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, errDiskFull }),
 		uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport); !errors.Is(err, errDiskFull) {
-		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+		t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var file bytes.Buffer
 	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+		t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 	}
 	errBroken := errors.New("connection reset")
-	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
+	brokenFile := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
 	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
-	report, err := transfer.Import(t.Context(), copied, nil, from, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
+	report, err := transfer.Import(t.Context(), copied, nil, brokenFile, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
 	if !errors.Is(err, errBroken) || report.Items["Documents"].WrittenCount == 0 {
 		t.Errorf("Import() returned %v with report %+v, want the reader's error after some documents were written", err, report)
 	}
@@ -170,7 +172,7 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		err := run(ctx, func([]byte) (int, error) { cancel(); return 0, os.ErrDeadlineExceeded })
 		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "it was canceled") {
-			t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
+			t.Errorf("got error %v, want the cause of the stop: the cancellation if the context was canceled, and otherwise the writer's error", err)
 		}
 	}
 	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {

@@ -16,9 +16,13 @@ import (
 
 // clusterReport is the response of /admin/cluster/status: one node's view of the whole cluster.
 //
-// LastHeard is the time of a node's last report, and nil if there was none. AwaySince is set once
-// the leader has marked a node that does not respond as "away" in the cluster state. A link is the
-// replication of a database from one node to another.
+// LastHeard is the time of a node's last health report, and nil if there was none. AwaySince is set
+// once the leader has marked a node that does not respond as "away" in the cluster state. Load.CPU
+// is the server's share of all cores, from 0 to 1, or nil if it is unknown.
+//
+// A link is the replication of a database from one node to another. Its Pending is the number of
+// changes that the node To has not received, and its Reason explains the lag. Events are listed
+// newest first.
 type clusterReport struct {
 	Upgrade           upgradeStatus
 	ObserverSuspended bool
@@ -179,13 +183,13 @@ func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
 // reports the replicas as up to date.
 func (c *clusterReport) lagRows() (rows []any) {
 	type tableRow struct{ Database, From, To, Lag, Pending, Reason string }
-	links, unresponsive := 0, map[string]bool{}
+	linkCount, unresponsive := 0, map[string]bool{}
 	for _, n := range c.Nodes {
 		unresponsive[n.Tag] = !n.Responds
 	}
 	for _, d := range c.Databases {
 		for _, link := range d.Links {
-			links++
+			linkCount++
 			if link.Pending == 0 && (link.Connected || unresponsive[link.From] || unresponsive[link.To]) {
 				continue
 			}
@@ -200,7 +204,7 @@ func (c *clusterReport) lagRows() (rows []any) {
 			rows = append(rows, row)
 		}
 	}
-	if len(rows) == 0 && links > 0 && !slices.Contains(slices.Collect(maps.Values(unresponsive)), true) {
+	if len(rows) == 0 && linkCount > 0 && !slices.Contains(slices.Collect(maps.Values(unresponsive)), true) {
 		rows = append(rows, struct{ Replication string }{"All replicas are up to date."})
 	}
 	return rows

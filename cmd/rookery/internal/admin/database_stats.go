@@ -131,7 +131,9 @@ func newStorageCommand() *cobra.Command {
 every table and tree.`))
 }
 
-func newRecordCommand() *cobra.Command {
+// newDatabaseRecordCommand returns "database record", which prints the database record: the whole
+// configuration of a database, as the cluster stores it.
+func newDatabaseRecordCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/record",
 		cli.DatabaseCommand("record URL/DATABASE", "Print the whole configuration of a database as JSON", cobra.ExactArgs(1),
 			func(cmd *cobra.Command, db cli.Remote, _ []string) error {

@@ -116,10 +116,10 @@ func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {
 	return key, nil
 }
 
-// ReadFileOrStdin reads the named file. If name is "-", it reads from the reader in.
-func ReadFileOrStdin(in io.Reader, name string) ([]byte, error) {
+// ReadFileOrStdin reads the named file, or stdin if name is "-".
+func ReadFileOrStdin(stdin io.Reader, name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(in)
+		return io.ReadAll(stdin)
 	}
 	return os.ReadFile(name)
 }

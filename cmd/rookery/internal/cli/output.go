@@ -54,18 +54,18 @@ func flattenProperties(path string, object json.RawMessage) ([]property, error) 
 	for _, name := range r.Names {
 		value := r.Cells[name]
 		var objects []json.RawMessage
-		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
+		isObjectArray := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
 			!slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
-		if !isList && value[0] != '{' {
+		if !isObjectArray && value[0] != '{' {
 			properties = append(properties, property{path + name, FormatCell(value)})
 			continue
 		}
-		if !isList {
+		if !isObjectArray {
 			objects = []json.RawMessage{value}
 		}
 		for i, object := range objects {
 			prefix := path + name + "."
-			if isList {
+			if isObjectArray {
 				prefix = fmt.Sprintf("%s%s[%d].", path, name, i)
 			}
 			inner, err := flattenProperties(prefix, object)
@@ -175,9 +175,9 @@ func showRows(cmd *cobra.Command, rows []any, tableFormat string) error {
 }
 
 // ShowResults prints a list of results from the server. The formats json and ndjson show each
-// result in full; for a terminal, ShowResults first escapes the control characters, which modifies
-// results. For the other formats, it decodes each result into a T and prints what row returns for
-// that value.
+// result in full; for a terminal, ShowResults first escapes the control characters, and so
+// overwrites the elements of the caller's slice. For the other formats, it decodes each result into
+// a T, passes that to the function row, and prints the returned value.
 //
 // tableFormat is the format to use for a table: "table", which truncates long values, or
 // [FullTable].

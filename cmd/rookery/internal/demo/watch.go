@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// sessionsDatabase is a database that is not on all nodes, so that a lost replica can be
-	// replaced.
+	// sessionsDatabase is a database that has only sessionsReplicas replicas. The demo can
+	// therefore show how the cluster replaces a lost replica, which needs a node that has none yet.
 	sessionsDatabase = "Sessions"
 	sessionsReplicas = 2
 	// sessionsDocuments is the number of documents in sessionsDatabase. One expires per second, so
@@ -64,8 +64,9 @@ type clusterView struct {
 	owner    string               // tag of the expiration task's owner; empty if there is none
 }
 
-// viewLocked combines the views of the nodes that are running and not paused: it takes the state
-// with the highest index, and the leader with the highest term. The caller must hold d.mu.
+// viewLocked combines the views of the nodes that are running and not paused: it takes the cluster
+// state with the highest Raft log index, and the leader with the highest Raft term. The caller must
+// hold d.mu.
 func (d *clusterDemo) viewLocked() (view clusterView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
@@ -96,7 +97,7 @@ func (d *clusterDemo) viewLocked() (view clusterView) {
 func (d *clusterDemo) printEvents(ctx context.Context) {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
-	var printedTerm, printedIndex uint64
+	var printedTerm, printedLogIndex uint64
 	var printedOwner string
 	for {
 		select {
@@ -113,15 +114,15 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 			}
 			printedTerm = view.election.Term
 		}
-		if view.state == nil || view.state.Index <= printedIndex {
+		if view.state == nil || view.state.Index <= printedLogIndex {
 			continue
 		}
 		for _, decision := range view.state.Decisions() {
-			if printedIndex > 0 && decision.Index > printedIndex {
+			if printedLogIndex > 0 && decision.Index > printedLogIndex {
 				fmt.Fprintln(d.out, "observer:", decision.Text())
 			}
 		}
-		if printedIndex = view.state.Index; view.owner != "" && view.owner != printedOwner {
+		if printedLogIndex = view.state.Index; view.owner != "" && view.owner != printedOwner {
 			printedOwner = view.owner
 			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", printedOwner, sessionsDatabase)
 		}
@@ -152,7 +153,8 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 		for db := range view.state.Databases() {
 			topology := &db.Topology
 			recovered = recovered && len(topology.Members) == len(topology.Nodes()) && len(topology.Members) == topology.ReplicationFactor
-			// The preferred node is the first member of the group.
+			// The client prefers the first member of the group, and writes to another node only
+			// after a failover.
 			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == topology.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(topology))
 		}

@@ -64,7 +64,7 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check := func(page, want, wantError string) {
+	wantPage := func(page, want, wantError string) {
 		t.Helper()
 		var out bytes.Buffer
 		cmd := newInspectCommand()
@@ -73,13 +73,13 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 		cmd.SetArgs([]string{filepath.Join(dir, "data"), "--page", page})
 		err := cmd.ExecuteContext(t.Context())
 		if !strings.Contains(out.String(), want) || strings.Contains(out.String(), "catalog") {
-			t.Errorf("page %s: got %q, want %q alone", page, out.String(), want)
+			t.Errorf("page %s: output %q, want it to contain %q and no dump of the catalog", page, out.String(), want)
 		}
 		if err == nil != (wantError == "") || err != nil && !strings.Contains(err.Error(), wantError) {
-			t.Errorf("page %s: got %v, want %q", page, err, wantError)
+			t.Errorf("page %s: error %v, want an error with %q (none if that is empty)", page, err, wantError)
 		}
 	}
-	check("0", "page 0: reserved", "")
-	check("2", "page 2: bitmap", "")
-	check("1000000", "", "page 1000000 is beyond the end")
+	wantPage("0", "page 0: reserved", "")
+	wantPage("2", "page 2: bitmap", "")
+	wantPage("1000000", "", "page 1000000 is beyond the end")
 }

@@ -31,8 +31,8 @@ func (c *fieldChanges) hasChanges() bool {
 	return len(c.termChanges)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
 }
 
-// recordLength records that a row gains or loses a field with the given number of words.
-func (c *fieldChanges) recordLength(change postingChange, words int) {
+// addLengthChange notes that a row gains or loses a field with the given number of words.
+func (c *fieldChanges) addLengthChange(change postingChange, words int) {
 	if change.isAdd() {
 		c.lengths = append(c.lengths, countEntry{change.row(), words})
 		c.total.rows, c.total.words = c.total.rows+1, c.total.words+int64(words)
@@ -50,13 +50,13 @@ type termChange struct {
 
 // diffRows computes the posting changes between the stored records and the buffered ones.
 func (f *flushState) diffRows() {
-	for i := range f.changed {
-		if f.changed[i].hasChanges() { // an index may have thousands of fields, most of them unchanged
-			f.changed[i].reset()
+	for i := range f.changesByField {
+		if f.changesByField[i].hasChanges() { // an index may have thousands of fields, most of them unchanged
+			f.changesByField[i].reset()
 		}
 	}
-	if missing := len(f.w.byNumber) - len(f.changed); missing > 0 {
-		f.changed = append(f.changed, make([]fieldChanges, missing)...)
+	if missing := len(f.w.byNumber) - len(f.changesByField); missing > 0 {
+		f.changesByField = append(f.changesByField, make([]fieldChanges, missing)...)
 	}
 	for i := range f.docs {
 		if f.err != nil {
@@ -66,13 +66,13 @@ func (f *flushState) diffRows() {
 	}
 }
 
-// diffDocument records the changes between the old and the new rows of a document, which it pairs
+// diffDocument collects the changes between the old and the new rows of a document, which it pairs
 // by position. It sets f.unchanged for each new record that equals the stored one. If the number of
 // rows changes, it also updates the meta term that lists the rows of documents with several rows.
 func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
-		multiValued := &f.changed[metaField].multiValued
+		multiValued := &f.changesByField[metaField].multiValued
 		if len(doc.old) > 1 {
 			*multiValued = appendChanges(*multiValued, doc.old, removePosting)
 		}
@@ -118,44 +118,44 @@ func (f *flushState) storedRecord(row uint32) []byte {
 	return record
 }
 
-// diffRecords records the changes to one row. old is nil for a new row, and updated is nil for a
-// deleted row. off is the offset of updated in the arena.
+// diffRecords collects the changes between the old and the updated record of one row. old is nil
+// for a new row, and updated is nil for a deleted row. off is the offset of updated in the arena.
 func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	if f.err != nil {
 		return
 	}
 	var before, after record
 	if old == nil {
-		f.changed[metaField].present = append(f.changed[metaField].present, addPosting(row))
+		f.changesByField[metaField].present = append(f.changesByField[metaField].present, addPosting(row))
 	} else if before, f.err = decodeRecord(old); f.err != nil {
 		return
 	}
 	if updated == nil {
-		f.changed[metaField].present = append(f.changed[metaField].present, removePosting(row))
+		f.changesByField[metaField].present = append(f.changesByField[metaField].present, removePosting(row))
 	} else if after, f.err = decodeRecord(updated); f.err != nil {
 		return
 	}
-	f.recordBoosts(removePosting(row), &before)
-	f.recordBoosts(addPosting(row), &after)
+	f.addBoostChanges(removePosting(row), &before)
+	f.addBoostChanges(addPosting(row), &after)
 	f.diffFields(row, &before, &after, off+uint32(len(updated)-len(after.fields)))
 }
 
-// recordBoosts records that a row gains or loses the boosts in r. Most rows have none.
-func (f *flushState) recordBoosts(change postingChange, r *record) {
+// addBoostChanges notes that a row gains or loses the boosts in r. Most rows have none.
+func (f *flushState) addBoostChanges(change postingChange, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
 		var data fieldData
 		if data, rest, f.err = cutField(rest); data.boost != 0 {
 			boosted = true
-			f.changed[data.field].boosted = append(f.changed[data.field].boosted, change)
+			f.changesByField[data.field].boosted = append(f.changesByField[data.field].boosted, change)
 		}
 	}
 	if boosted {
-		f.changed[metaField].boosted = append(f.changed[metaField].boosted, change)
+		f.changesByField[metaField].boosted = append(f.changesByField[metaField].boosted, change)
 	}
 }
 
-// diffFields records the changes to each field of a row. off is the offset of newRecord.fields in
+// diffFields collects the changes to each field of a row. off is the offset of newRecord.fields in
 // the arena.
 func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off uint32) {
 	for rest := newRecord.fields; len(rest) > 0; {
@@ -187,13 +187,13 @@ func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off ui
 	}
 }
 
-// addTerms records that a row gains the terms of data, which are in the arena at off.
+// addTerms notes that a row gains the terms of data, which are in the arena at off.
 func (f *flushState) addTerms(row uint32, data *fieldData, off uint32) {
-	f.recordTerms(addPosting(row), data, off)
+	f.addTermChanges(addPosting(row), data, off)
 }
 
-// removeTerms records that a row loses the terms of data. The terms point into a page, so
-// removeTerms copies them to the arena.
+// removeTerms notes that a row loses the terms of data. The terms point into a page, so removeTerms
+// copies them to the arena.
 func (f *flushState) removeTerms(row uint32, data *fieldData) {
 	if len(data.terms) == 0 {
 		return
@@ -204,13 +204,13 @@ func (f *flushState) removeTerms(row uint32, data *fieldData) {
 		return
 	}
 	f.w.arena = append(f.w.arena, data.terms...)
-	f.recordTerms(removePosting(row), data, uint32(off))
+	f.addTermChanges(removePosting(row), data, uint32(off))
 }
 
-// recordTerms applies change, which adds or removes a row, to each term of data and to the field's
-// meta terms. off is the offset of the terms in the arena.
-func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint32) {
-	changed := &f.changed[data.field]
+// addTermChanges notes the given change, which adds or removes a row, for each term of data and for
+// the field's meta terms. off is the offset of the terms in the arena.
+func (f *flushState) addTermChanges(change postingChange, data *fieldData, off uint32) {
+	changed := &f.changesByField[data.field]
 	count := 0
 	for rest := data.terms; len(rest) > 0; count++ {
 		term, after, err := cutTerm(rest)
@@ -238,7 +238,7 @@ func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint
 		changed.multiValued = append(changed.multiValued, change)
 	}
 	if count > 0 && f.w.byNumber[data.field].isFullText() {
-		changed.recordLength(change, count)
+		changed.addLengthChange(change, count)
 	}
 }
 

@@ -16,6 +16,7 @@ type Field struct {
 	Options entry.Options
 	Arrays  bool // some row has had an array in this field; never reset
 
+	// number identifies the field in records and in the keys of the terms tree.
 	number   uint16
 	analyzer *text.Analyzer // only for full-text fields
 	exact    bool           // comparisons are case-sensitive
@@ -76,7 +77,7 @@ func (f *Field) prepare() error {
 // except that a string for a full-text field is taken as a single word.
 func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 	if f.isFullText() && v.Kind() == jsondoc.String {
-		return appendPlainTerm(dst, v.Bytes(nil), f.exact)
+		return appendStringTerm(dst, v.Bytes(nil), f.exact)
 	}
 	return appendTerm(dst, v, f.exact)
 }

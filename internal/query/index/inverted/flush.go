@@ -30,13 +30,14 @@ type flushState struct {
 	freeUsed   int
 	nextRow    uint32 // the lowest row number that was never used
 	// posting changes, indexed by field number
-	changed []fieldChanges
+	changesByField []fieldChanges
 
 	scratch, value, key []byte
-	changes             []postingChange
-	counts              []countEntry
-	groupedChanges      []postingChange // the changes to all terms of one field, grouped by term
-	sortedTerms         []uint32        // dictionary numbers, in term order
+	// netPostings and netCounts are the results of computeNetChanges for one term.
+	netPostings    []postingChange
+	netCounts      []countEntry
+	groupedChanges []postingChange // the changes to all terms of one field, grouped by term
+	sortedTerms    []uint32        // dictionary numbers, in term order
 }
 
 // replacement is a document whose old rows are replaced by the buffered ones.

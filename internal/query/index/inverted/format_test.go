@@ -43,12 +43,13 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 		rows, _ := tx.Tree("inverted/rows")
 		got, _, err := rows.Get([]byte{0, 0, 0, 0})
 		if err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%v\ngot  %x\nwant %x", err, got, want)
+			t.Errorf("stored record (error: %v) differs from the example in the docs:\ngot  %x\nwant %x", err, got, want)
 		}
 	})
 }
 
-// Terms sort like their values, and no term is a prefix of another.
+// The terms of two numbers, or of two values that are compared as text, sort like those values. No
+// term of any kind is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
 	value := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
 		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(sampleValues()))
@@ -60,7 +61,7 @@ func TestTerm_SortsLikeItsValue(t *testing.T) {
 			want, _ = compareWithQueryValue(a, b, false)
 		}
 		if comparable && bytes.Compare(x, y) != want {
-			t.Fatalf("%s and %s: %x and %x, want order %d", a.Raw(), b.Raw(), x, y, want)
+			t.Fatalf("the values %s and %s have the terms %x and %x, want terms that compare as %d", a.Raw(), b.Raw(), x, y, want)
 		}
 		if !bytes.Equal(x, y) && bytes.HasPrefix(x, y) {
 			t.Fatalf("the term of %s is a prefix of the term of %s: %x and %x", b.Raw(), a.Raw(), y, x)
@@ -93,12 +94,15 @@ func TestBlock_MatchesASet(t *testing.T) {
 			block = inverted.ChangeBlock(block, removed, added)
 			got, problem := inverted.DecodeBlock(block)
 			if len(want) == 0 != (len(block) == 0) || len(want) > 0 && problem != "" || !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
-				t.Fatalf("%s: got %v, want %v", problem, got, slices.Sorted(maps.Keys(want)))
+				t.Fatalf("block has the problem [%s] and the rows %v; want no problem and the rows %v (an empty block if there are none)", problem, got, slices.Sorted(maps.Keys(want)))
 			}
 		}
 	})
 }
 
+// After any changes, a block of counts (counts.go) decodes to the same counts as a model map. A
+// block covers the rows 0 to 511, the largest count that it can store is 32767, and a count of 0
+// removes the row.
 func TestCounts_MatchAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var block []byte

@@ -34,7 +34,9 @@ type scorer struct {
 	last         scoredRow // the last row that scorer.ranked has yielded, with its score
 }
 
-// clauseScorer scores one word of a search, or one clause that is not a full-text search.
+// clauseScorer scores one word of a search, or one clause that is not a full-text search. Its
+// weight is the clause's inverse document frequency times the factors of the Boost queries around
+// it.
 type clauseScorer struct {
 	rows     windowedSet
 	current  window // the clause's rows that are in the scorer's current window
@@ -356,7 +358,7 @@ func (s *searcher) loadNorms(f *Field) (*fieldNorms, error) {
 // have a frequency of 1.
 func (s *searcher) newFrequencyReader(f *Field, w *text.Word) *countReader {
 	if len(w.Terms) == 1 && !w.Prefix && !w.Suffix {
-		return s.newCountReader(f.number, appendPlainTerm(nil, w.Terms[0].Text, true))
+		return s.newCountReader(f.number, appendStringTerm(nil, w.Terms[0].Text, true))
 	}
 	return &countReader{}
 }

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// item is an entry of a node.
+// item is an entry in a node of a row tree; see treeAggregator. At level 0 it holds what one
+// document contributes to the group, and at higher levels it refers to a child node.
 type item struct {
 	number uint64 // document number; for a child node, its lowest document number when it was written
 	node   uint64 // ID of the child node; 0 at level 0
@@ -148,8 +149,8 @@ func splitPoint(items []item, fill bool) int {
 	return len(items)
 }
 
-// fitRoot adds levels while the root is larger than capacity, and removes levels that are no longer
-// needed.
+// fitRoot adds levels while the items of the root take more than capacity bytes, and removes levels
+// that are no longer needed. It returns the level and the items of the new root.
 func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8, []item, error) {
 	for itemsSize(items) > capacity && len(items) > nodeItemsMin {
 		var err error
@@ -173,8 +174,8 @@ func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8
 
 // loadNode returns the items of a node. Their data is in t.memory.
 func (t *treeAggregator) loadNode(level uint8, node uint64) ([]item, error) {
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	value, ok, err := t.groupsTree.Get(t.key)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	value, ok, err := t.groupsTree.Get(t.nodeKey)
 	if err != nil {
 		return nil, err
 	}
@@ -194,13 +195,13 @@ func (t *treeAggregator) writeNode(level uint8, node uint64, items []item) (item
 	if err != nil {
 		return item{}, err
 	}
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	t.value = appendItems(t.value[:0], level, items)
-	return item{number: items[0].number, node: node, data: result}, t.groupsTree.Put(t.key, t.value)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	t.encodedNode = appendItems(t.encodedNode[:0], level, items)
+	return item{number: items[0].number, node: node, data: result}, t.groupsTree.Put(t.nodeKey, t.encodedNode)
 }
 
 func (t *treeAggregator) deleteNode(node uint64) error {
-	t.key = appendNodeKey(t.key[:0], t.groupID, node)
-	_, err := t.groupsTree.Delete(t.key)
+	t.nodeKey = appendNodeKey(t.nodeKey[:0], t.groupID, node)
+	_, err := t.groupsTree.Delete(t.nodeKey)
 	return err
 }

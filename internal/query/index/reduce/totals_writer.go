@@ -18,10 +18,11 @@ type TotalsWriter struct {
 	totals      totalsAggregator
 	segments    []pathSegment   // the path segments of all keys, parents first
 	boundValues []jsondoc.Value // the document, followed by the current value of each segment
-	meta        jsondoc.Value
-	keys        []valueSource
-	sums        []valueSource
-	key         []byte
+	// meta is the metadata of the document that is being put.
+	meta       jsondoc.Value
+	keySources []valueSource
+	sumSources []valueSource
+	encodedKey []byte
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
@@ -52,10 +53,10 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 			name, source.path = jsondoc.CutPath(source.path)
 			source.valueIndex = w.addSegment(source.valueIndex, name)
 		}
-		w.keys = append(w.keys, source)
+		w.keySources = append(w.keySources, source)
 	}
 	for _, s := range def.Sums {
-		w.sums = append(w.sums, w.followKeySegments(w.pathRoot(s.Path)))
+		w.sumSources = append(w.sumSources, w.followKeySegments(w.pathRoot(s.Path)))
 	}
 	w.boundValues = make([]jsondoc.Value, len(w.segments)+1)
 	return w
@@ -154,26 +155,26 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found boo
 }
 
 // emitRow adds a row for the current values of the segments. The row's data is a count of 1
-// followed by its sums. The sizes are estimates: 16 bytes for each of these numbers, and an
-// overhead of 32 bytes per row.
+// followed by its sums, and 16 bytes are reserved for each of these numbers as an estimate. For the
+// size of the batch, emitRow estimates an overhead of 32 bytes per row.
 func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
 	}
-	w.key = w.key[:0]
+	w.encodedKey = w.encodedKey[:0]
 	for i, k := range w.totals.def.Keys {
 		if k.Whole {
-			w.key = appendWholeArrayKey(w.key, w.boundValues[w.keys[i].valueIndex], w.keys[i].path)
+			w.encodedKey = appendWholeArrayKey(w.encodedKey, w.boundValues[w.keySources[i].valueIndex], w.keySources[i].path)
 		} else {
-			w.key = AppendKey(w.key, w.boundValues[w.keys[i].valueIndex])
+			w.encodedKey = AppendKey(w.encodedKey, w.boundValues[w.keySources[i].valueIndex])
 		}
 	}
-	data := appendUint(w.data.reserve(16*(len(w.sums)+1)), 1)
-	for _, s := range w.sums {
+	data := appendUint(w.data.reserve(16*(len(w.sumSources)+1)), 1)
+	for _, s := range w.sumSources {
 		data = appendEncodedDecimal(data, sumAtPath(w.boundValues[s.valueIndex], s.path))
 	}
 	w.batchBytes += len(data) + 32
-	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.key), data: w.data.commit(data)})
+	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.encodedKey), data: w.data.commit(data)})
 	return nil
 }
 
@@ -211,8 +212,8 @@ func (w *TotalsWriter) combineRows(firstRow int) {
 			continue
 		}
 		a, b := decoder{src: last.data}, decoder{src: r.data}
-		data := appendUint(w.data.reserve(16*(len(w.sums)+1)), a.uint()+b.uint())
-		for range w.sums {
+		data := appendUint(w.data.reserve(16*(len(w.sumSources)+1)), a.uint()+b.uint())
+		for range w.sumSources {
 			data = appendEncodedDecimal(data, a.decimal().add(b.decimal()))
 		}
 		last.data = w.data.commit(data)

@@ -35,7 +35,9 @@ type NodeItem struct {
 	// the row, or the result of a child or of one document's several rows; nil if the function
 	// failed
 	Value jsondoc.Doc
-	Rows  int // rows under the item, or 1 for a row; 0 if too costly to count
+	// number of level-0 items under this item, or 1 at level 0, so that several rows of one
+	// document count once; 0 if too costly to count
+	Rows int
 }
 
 // Inspector computes TreePaths. It is meant to be short-lived and is not safe for concurrent use.
@@ -87,9 +89,10 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 	return paths, in.resolveDocumentIDs()
 }
 
-// documentIDFromKey returns the document ID in a key of documentsTree. An index of counters or time
-// series puts each such extension item of a document separately, and in its key a zero byte and a
-// hash follow the document ID.
+// documentIDFromKey returns the document ID in a key of documentsTree. The key is usually just that
+// ID. An index of counters or time series, however, calls Put once for each extension item of a
+// document, such as one counter. The key of an item is the document ID followed by a zero byte and
+// a hash.
 func documentIDFromKey(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)
@@ -184,9 +187,9 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 	if treePath.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
 		return treePath, err == nil, err
 	}
-	level, state := r.state[0], r.state[1:]
+	level, encodedItems := r.state[0], r.state[1:]
 	for {
-		items, err := decodeItems(level, state)
+		items, err := decodeItems(level, encodedItems)
 		if err != nil {
 			return treePath, false, err
 		}
@@ -203,7 +206,7 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 			node.Chosen++
 		}
 		treePath.Nodes = append(treePath.Nodes, node)
-		if state, err = in.loadNode(group, items[node.Chosen].node); err != nil {
+		if encodedItems, err = in.loadNode(group, items[node.Chosen].node); err != nil {
 			return treePath, false, err
 		}
 		level--
@@ -246,11 +249,11 @@ func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows in
 	if in.nodesRead++; in.nodesRead > countedNodesMax {
 		return 0, nil
 	}
-	state, err := in.loadNode(group, node)
+	encodedItems, err := in.loadNode(group, node)
 	if err != nil {
 		return 0, err
 	}
-	items, err := decodeItems(level, state)
+	items, err := decodeItems(level, encodedItems)
 	if err != nil || level == 0 {
 		return len(items), err
 	}

@@ -15,8 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// startMember starts a node that can connect to other nodes. Each node needs a different seed.
-func startMember(t *testing.T, seed uint64) *apitest.Node {
+// startNetworkedNode starts a node that can connect to other nodes. Each node needs a different
+// seed.
+func startNetworkedNode(t *testing.T, seed uint64) *apitest.Node {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {
@@ -60,14 +61,16 @@ func waitForState(n *apitest.Node, description string, done func(*state.State) b
 }
 
 // This test takes a node through its life cycle as an operator would: the node joins, changes its
-// role in the cluster and in a database group, and is removed.
+// role in the cluster and in a database group, and is removed. While the cluster has both nodes,
+// the test also calls the routes that wait for replication, inspect the cluster, finish an upgrade
+// and start an election.
 //
 // Node b first deletes the db1 that every test node starts with, because a node that has databases
 // cannot join. It cannot join with the tag FRGN, which has a special meaning in change vectors
 // (changevector.ForeignTag), and its URL cannot be changed to the URL of node a.
 func TestCluster_NodeLifeCycle(t *testing.T) {
 	t.Parallel()
-	a, b := startMember(t, 1), startMember(t, 2)
+	a, b := startNetworkedNode(t, 1), startNetworkedNode(t, 2)
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 	waitForState(b, "b has no databases", func(s *state.State) bool { return s.DatabaseCount() == 0 })
 	hasRole := func(want state.Role) func(*state.State) bool {
@@ -92,7 +95,7 @@ func TestCluster_NodeLifeCycle(t *testing.T) {
 
 	a.Want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
 	a.Want(http.StatusCreated, "POST", "/admin/databases/promote?name=db1&node=B", "")
-	waitForState(a, "B has db1", hasMemberCount(2))
+	waitForState(a, "B is a member of the group of db1", hasMemberCount(2))
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
 	waitForState(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
 	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The test drivers of official clients form clusters and simulate node failures by sending scripts
-// to the admin console. In RavenDB, such a script calls the server's internal objects, such as
-// server.ServerStore. Rookery has no such objects: the node recognizes the few statements that the
-// drivers send, emulates their effect, and rejects all others.
+// The test drivers of RavenDB's client libraries form clusters and simulate node failures by
+// sending scripts to the admin console. In RavenDB, such a script calls the server's internal
+// objects, such as server.ServerStore. Rookery has no such objects: the node recognizes the few
+// statements that the drivers send, emulates their effect, and rejects all others.
 
 // ConsolePath is the path of the admin console. It is the only route that a node still serves after
 // a script has simulated its failure (see consoleSilence).
@@ -77,14 +77,14 @@ func (h *handler) postConsole(r *web.Request) error {
 	}
 	calls := make([]call, len(statements))
 	for i, s := range statements {
-		index, args := matchStatement(s.tokens)
-		if index < 0 {
+		matched, args := matchStatement(s.tokens)
+		if matched < 0 {
 			return &web.UnsupportedError{
 				What: "the statement " + web.Truncate(s.text),
 				Hint: "the console runs no code; it knows what test drivers send to form a cluster",
 			}
 		}
-		calls[i] = call{&consoleStatements[index], args}
+		calls[i] = call{&consoleStatements[matched], args}
 	}
 	result := "null"
 	for _, c := range calls {
@@ -132,12 +132,13 @@ func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
 	return h.server.AwaitIndex(r.HTTP.Context(), 1)
 }
 
+// consoleAwaitIndex waits until the node has applied the Raft log up to the index in args[0].
 func (h *handler) consoleAwaitIndex(r *web.Request, args []string) error {
-	index, err := strconv.ParseUint(args[0], 10, 64)
+	raftIndex, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {
 		return &web.InvalidError{What: "the argument of WaitForIndexNotification", Value: args[0], Want: "a RaftCommandIndex"}
 	}
-	return h.server.AwaitIndex(r.HTTP.Context(), index)
+	return h.server.AwaitIndex(r.HTTP.Context(), raftIndex)
 }
 
 func (h *handler) consoleStepDown(r *web.Request, _ []string) error {

@@ -10,7 +10,9 @@ import (
 
 // Results are in the order of the operations or names in the request. A Delete has no result, and a
 // missing counter is null. A name that a GET repeats is returned once, so the names likes, "", x
-// and LIKES give one counter and two nulls.
+// and LIKES give one counter and two nulls; with full=true, that counter has CounterValues. For a
+// missing document, a GET without names returns no counters, and a POST that gets one counter
+// returns one null.
 func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -29,15 +31,15 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	byName.WantField(t, "likes", "Counters", 0, "CounterName")
 	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
 	if !strings.Contains(byName.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(byName.Body, `},null,null]}`) {
-		t.Errorf("unexpected counters in the response: %s", byName.Body)
+		t.Errorf("counters by name = %s, want a counter with CounterValues of node A, then two nulls", byName.Body)
 	}
 	if missing := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); missing.Body != `{"Counters":[]}` {
-		t.Errorf("unexpected counters in the response: %s", missing.Body)
+		t.Errorf(`counters of a missing document = %s, want {"Counters":[]}`, missing.Body)
 	}
 	// A POST that only reads is not a write, and does not require the document to exist.
 	posted := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
 	if posted.Body != `{"Counters":[null]}` {
-		t.Errorf("unexpected counters in the response: %s", posted.Body)
+		t.Errorf(`Get operation on a missing document = %s, want {"Counters":[null]}`, posted.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfCounterEntries")
 }
@@ -71,7 +73,8 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 	}
 }
 
-// A batch result lists each counter once, with its value after the command.
+// A batch result lists each counter once, with its value after the command. Counters that do not
+// exist then are omitted instead of being null, so only x is listed here.
 func TestBulkDocs_ChangesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -80,14 +83,14 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 			{"Type":"Increment","CounterName":"X","Delta":3},{"Type":"Delete","CounterName":"gone"},{"Type":"Get","CounterName":"none"}]}}]}`)
 	resp.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
 	if strings.Count(resp.Body, "TotalValue") != 1 || strings.Contains(resp.Body, "null,") || strings.Contains(resp.Body, ",null") {
-		t.Errorf("unexpected counters in the response: %s", resp.Body)
+		t.Errorf("batch response = %s, want exactly one TotalValue and no null entries", resp.Body)
 	}
 	vector := resp.Get(t, "Results", 1, "DocumentChangeVector")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
 }
 
 // The ETag of a response with included counters changes with their values, although the documents
-// do not change.
+// do not change. With @all_counters, a document without counters, here b, gets an empty list.
 func TestGetDocuments_IncludesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -107,6 +110,6 @@ func TestGetDocuments_IncludesCounters(t *testing.T) {
 	}
 	all := n.Want(http.StatusOK, "POST", apitest.DocsPath+"?counter=@all_counters", `{"Ids":["a","b"]}`)
 	if !strings.Contains(all.Body, `"b":[]}`) {
-		t.Errorf("unexpected counters in the response: %s", all.Body)
+		t.Errorf("included counters = %s, want an empty list for b", all.Body)
 	}
 }

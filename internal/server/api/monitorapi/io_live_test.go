@@ -35,14 +35,15 @@ type liveMessage struct {
 	}
 }
 
-// liveClient reads the live I/O feed and checks that no event is missing or duplicated.
+// liveClient reads the live I/O feed and checks that no event is missing or duplicated. Events that
+// the server reports as dropped do not count as missing; the field lost sums them.
 type liveClient struct {
 	conn          *websocket.Conn
 	lastSequence  uint64
 	lost          uint64
 	journalBytes  int64 // total size of the journal writes seen
 	emptyMessages int   // consecutive messages without events
-	// type of the last running operation that a message listed
+	// type of the last unfinished disk operation that a message listed under Running
 	runningOp string
 }
 
@@ -156,14 +157,14 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	// once it reads.
 	n.WantSockets(0)
 	if _, err := io.Copy(io.Discard, stalled); err != nil && !strings.Contains(err.Error(), "reset") {
-		t.Errorf("the connection was not closed: %v", err)
+		t.Errorf("reading the stalled client's connection: %v, want it closed or reset by the server", err)
 	}
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=after", `{}`)
 }
 
-// TestLive_ReportsStalledOperation checks that keep-alive messages list an operation that never
-// finishes, and so produces no event.
-func TestLive_ReportsStalledOperation(t *testing.T) {
+// TestLive_ReportsStalledDiskOperation checks that keep-alive messages list a disk operation that
+// never finishes, and so produces no event.
+func TestLive_ReportsStalledDiskOperation(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	client := dialLive(n)
@@ -187,7 +188,7 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
-		t.Errorf("the feed ended with an unexpected close status: %v", err)
+		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
 	}
 	n.WantSockets(0)
 }
@@ -206,13 +207,14 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("the feed ended with an unexpected close status: %v", err)
+		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
 	}
 	n.WantSockets(0)
 }
 
-// TestLive_RejectsInvalidHandshakes covers requests that are not WebSocket handshakes, and
-// handshakes from a page of another origin.
+// TestLive_RejectsInvalidHandshakes covers a request that is not a WebSocket handshake, handshakes
+// from a page of another origin, a database that does not exist, a WebSocket version other than 13,
+// and a request inside a multi_get. A handshake from the server's own origin must succeed.
 func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)

@@ -38,9 +38,9 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	if err != nil {
 		return err
 	}
-	var databaseLevel map[string]bool
+	var definedByDatabase map[string]bool
 	if d, ok := h.server.Cluster().State().Database(r.DBName); ok {
-		databaseLevel = d.OwnCode(kind)
+		definedByDatabase = d.OwnCode(kind)
 	}
 	type code struct {
 		state.Code
@@ -48,12 +48,14 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	}
 	results := make([]code, len(list))
 	for i, c := range list {
-		results[i] = code{c, !databaseLevel[state.Key(c.Name)]}
+		results[i] = code{c, !definedByDatabase[state.Key(c.Name)]}
 	}
 	return r.JSON(map[state.CodeKind][]code{kind: results})
 }
 
-// postAnalyzerTest returns the terms that an analyzer's code produces for a text.
+// postAnalyzerTest returns the terms that an analyzer produces for a text. The request has the
+// analyzer's code, which is usually a recipe: JSON that names a tokenizer and a list of filters
+// (text.Recipe). Nothing is stored.
 func (h *handler) postAnalyzerTest(r *web.Request) error {
 	var request struct{ Name, Code, Text string }
 	if err := r.DecodeBody(&request, "an object with Code and Text"); err != nil {

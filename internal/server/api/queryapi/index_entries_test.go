@@ -10,7 +10,7 @@ import (
 
 // A query on an index of counters or time series returns the index entries, because an entry does
 // not correspond to a document. A patch by query on such an index still changes the documents that
-// own the counters or time series.
+// own the counters or time series. It patches cats/1 only once, although two of its counters match.
 func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -32,7 +32,7 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 		resp.WantField(t, float64(len(want)), "TotalResults")
 		rows, _ := resp.Get(t, "Results").([]any)
 		if len(rows) != len(want) {
-			t.Fatalf("%s: wrong number of results in %s", query, resp.Body)
+			t.Fatalf("%s: response = %s, want exactly one result for each expected entry", query, resp.Body)
 		}
 		for i, row := range rows {
 			row, _ := row.(map[string]any)

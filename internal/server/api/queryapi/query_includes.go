@@ -8,7 +8,8 @@ import (
 )
 
 // writeIncludes appends everything that a query includes, as JSON properties. The first is
-// Includes, with no comma before it. The caller must have read all results of the query.
+// Includes, with no comma before it. The caller must have read all results of the query, because
+// the results determine what is included.
 func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	related, err := result.IncludedDocuments()
 	if err != nil {
@@ -30,7 +31,7 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	}
 	if included.Series != nil {
 		r.Str(`,"TimeSeriesIncludes":`)
-		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushBuf); err != nil {
+		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushSliceIfFull); err != nil {
 			return err
 		}
 	}
@@ -53,7 +54,7 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 // requested.
 func writeCounterIncludes(r *web.Request, result *query.Result) (err error) {
 	r.Str(`,"CounterIncludes":`)
-	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushBuf); err != nil {
+	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushSliceIfFull); err != nil {
 		return err
 	}
 	r.Str(`,"IncludedCounterNames":`)

@@ -42,7 +42,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 	defer func() { t.Logf("%d queries on %d databases, %d power cuts", queries, databases, powerCuts) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		shop := createShop(t, n, fmt.Sprintf("shop%d", databases))
+		shop := createShopDatabase(t, n, fmt.Sprintf("shop%d", databases))
 		// In most runs, create an auto-index with all fields up front. Otherwise each query with a
 		// new field builds a wider auto-index, which is slow.
 		if rapid.IntRange(0, 4).Draw(t, "widen index per query") < 4 {
@@ -100,7 +100,8 @@ type shopDatabase struct {
 	model shoptest.Shop
 }
 
-func createShop(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
+// createShopDatabase creates an empty database on n, and returns it with an empty model.
+func createShopDatabase(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
 	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
 	s.mustRequest(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
@@ -144,7 +145,8 @@ func (s *shopDatabase) putIndex(t rapid.TB, d shoptest.Definition) {
 	s.mustRequest(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
 }
 
-// runQuery runs q against the database and returns its results.
+// runQuery runs q against the database and returns its results. A negative q.Size means no limit on
+// the number of results.
 func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 	t.Helper()
 	size := q.Size
@@ -169,7 +171,7 @@ func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 		t.Fatalf("%s: %v: %s", text, err, body)
 	}
 	if resp.IsStale {
-		t.Fatalf("%s: the results are stale", text)
+		t.Fatalf("%s: IsStale = true, want false after waiting for non-stale results", text)
 	}
 	got := shoptest.Got{Rows: resp.Results, Total: resp.TotalResults}
 	for id := range maps.Keys(resp.Includes) {

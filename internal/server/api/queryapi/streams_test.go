@@ -15,17 +15,18 @@ import (
 
 const streamsPath = "/databases/db1/streams"
 
-// lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
-// in the property with that name.
-func lineIDs(t *testing.T, resp apitest.Response, item string) (ids []string) {
+// lineIDs returns the document IDs in a JSON Lines response. If wrapperProperty is empty, each line
+// is a document. Otherwise each line is an object that has the document in the property with that
+// name.
+func lineIDs(t *testing.T, resp apitest.Response, wrapperProperty string) (ids []string) {
 	t.Helper()
 	for line := range strings.Lines(resp.Body) {
 		var doc map[string]any
 		if err := json.Unmarshal([]byte(line), &doc); err != nil {
 			t.Fatalf("line %q: %v", line, err)
 		}
-		if item != "" {
-			doc, _ = doc[item].(map[string]any)
+		if wrapperProperty != "" {
+			doc, _ = doc[wrapperProperty].(map[string]any)
 		}
 		if meta, ok := doc["@metadata"].(map[string]any); ok {
 			ids = append(ids, fmt.Sprint(meta["@id"]))
@@ -57,7 +58,7 @@ func TestStreams_SelectAndFormatDocuments(t *testing.T) {
 	resp := n.Want(http.StatusOK, "GET", streamsPath+"/docs?startsWith=users/", "")
 	resp.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
 	if !strings.HasPrefix(resp.Body, `{"Results":[{`) || !strings.HasSuffix(resp.Body, `}]}`) {
-		t.Errorf("some clients expect the brackets at fixed positions: %s", resp.Body)
+		t.Errorf("stream = %s, want nothing before or after the Results array but the braces, because some clients expect its brackets at fixed positions", resp.Body)
 	}
 	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
 		t.Errorf("as CSV: got %q, want %q", got, want)

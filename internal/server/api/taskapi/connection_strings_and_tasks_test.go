@@ -26,8 +26,10 @@ const (
 // leakyDestination is an ETL destination that connects to nothing, and includes its secret in every
 // error and report, so that tests can check that the server redacts it.
 //
-// Check reports the destination as reachable only if it was given the real password, "hunter2".
-// Begin always fails, and sends the connection string with which it was called to attempts.
+// Check reports the destination as reachable only if it was given the real password, "hunter2". The
+// Note of its report shows whether it was given the node's own certificate, and whether it must use
+// TLS. Begin always fails, and sends the connection string with which it was called to the channel
+// attempts.
 type leakyDestination struct {
 	load.Destination
 	options  load.Options
@@ -76,6 +78,10 @@ func wantNoSecret(t *testing.T, resp apitest.Response) apitest.Response {
 	return resp
 }
 
+// Neither responses nor errors contain the password, which is shown as "***". A client can send
+// that mask back in place of the stored password, even with another database name. With another
+// host, the mask is rejected, so that a caller cannot have the password sent to a host of its
+// choice.
 func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithLeakyDestination(t)
@@ -84,7 +90,7 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 		t, n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouseConnection, "=hunter2", "=a;hunter2", 1))).
 		WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
-		t.Errorf("rejected requests raised the cluster version to %d", v)
+		t.Errorf("cluster version after rejected requests = %d, want it unchanged at state.FirstVersion", v)
 	}
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouseConnection)
 	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t,
@@ -105,7 +111,9 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
-// The property "Novel" in warehouseTask is unknown to the server, which must keep it.
+// The property "Novel" in warehouseTask is unknown to the server, which must keep it. The update
+// and the delete are each sent twice with the same raft-request-id, as a client would retry them,
+// and must return the same result both times.
 func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"
@@ -166,7 +174,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		t.Helper()
 		read := wantNoSecret(t, n.Want(http.StatusOK, "GET", record, ""))
 		if !strings.Contains(read.Body, from) {
-			t.Fatalf("%s is not in %s", from, read.Body)
+			t.Fatalf("the text to replace, %s, is not in the record %s", from, read.Body)
 		}
 		n.Want(status, "PUT", record, strings.Replace(read.Body, from, to, 1), "ETag", read.DatabaseRecordETag(t))
 		stored, _ = n.Server.Cluster().State().Database("db1")
@@ -184,7 +192,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	replaceInRecord(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
 	after := replaceInRecord(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("tasks and connection strings after writing the record back = %s, want them unchanged: %s", got, want)
 	}
 	read := n.Want(http.StatusOK, "GET", record, "")
 	read.WantField(t, "old", "SqlEtls", 1, "Name")
@@ -206,7 +214,7 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	for _, want := range []string{"was imported disabled", "already exists"} {
 		if result := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(result.Body, want) {
-			t.Errorf("got %s, want %q", result.Body, want)
+			t.Errorf("import report = %s, want a note with %q", result.Body, want)
 		}
 	}
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")

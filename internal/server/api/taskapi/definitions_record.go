@@ -63,9 +63,10 @@ func (d deployment) sorterKind() *deploy.Kind {
 	})
 }
 
-// codeKind returns the kind for analyzers or sorters. It covers only the database's own, not the
-// server-wide ones.
-func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
+// codeKind returns the deploy.Kind for the analyzers or for the sorters of the database. It covers
+// only the database's own, not the server-wide ones. check validates the code of one analyzer or
+// sorter.
+func (d deployment) codeKind(analyzersOrSorters state.CodeKind, check func(state.Code) error) *deploy.Kind {
 	parse := func(text []byte) (c state.Code, err error) {
 		if json.Unmarshal(text, &c) != nil || c.Code == "" {
 			err = &web.InvalidError{What: "property Code", Want: "a string"}
@@ -73,12 +74,12 @@ func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) 
 		return c, err
 	}
 	return &deploy.Kind{
-		Name: strings.TrimSuffix(string(kind), "s"), Folder: strings.ToLower(string(kind)),
+		Name: strings.TrimSuffix(string(analyzersOrSorters), "s"), Folder: strings.ToLower(string(analyzersOrSorters)),
 		List: func() (list []deploy.Stored, _ error) {
-			all, err := d.executor.Code(d.record.Name, kind)
-			databaseLevel := d.record.OwnCode(kind)
+			all, err := d.executor.Code(d.record.Name, analyzersOrSorters)
+			definedByDatabase := d.record.OwnCode(analyzersOrSorters)
 			for _, c := range all {
-				if databaseLevel[state.Key(c.Name)] {
+				if definedByDatabase[state.Key(c.Name)] {
 					list = append(list, deploy.Stored{Name: c.Name, Text: state.MustMarshal(c)})
 				}
 			}
@@ -93,7 +94,7 @@ func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) 
 		},
 		Prepare: func(*deploy.Change, []*deploy.Change) error { return nil },
 		Apply: func(c *deploy.Change) error {
-			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
+			cmd := state.PutCode{Name: d.record.Name, Kind: analyzersOrSorters, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
 				code, _ := parse(c.Text()) // Normalize has already parsed this text
 				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil
@@ -116,7 +117,8 @@ func (d deployment) indexKind() *deploy.Kind {
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
-			// The error is ignored, because a record that a client supplied may contain anything.
+			// A record that a client supplied may contain anything in this field. Whatever is not a
+			// valid index definition is left out of the list, without an error.
 			_ = json.Unmarshal(d.record.Field("Indexes"), &all)
 			for _, text := range all {
 				if def, err := index.ParseDefinition(text); err == nil {

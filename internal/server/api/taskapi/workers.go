@@ -19,7 +19,8 @@ import (
 
 // nextBatch returns the next batch of a subscription. It first acknowledges the previous batch if
 // the parameter "ack" has the ID of that batch. It waits for documents for at most the duration in
-// the parameter "wait", and responds with 204 if there are none.
+// the parameter "wait", and responds with 204 if there are none. Without "wait", it sets the option
+// CloseWhenNoDocsLeft, which makes the poll return at once if there is nothing to deliver.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := readWorkerOptions(r)
 	if err != nil {
@@ -33,14 +34,14 @@ func (h *handler) nextBatch(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	previous := r.Params.Get("ack")
-	if previous == "" && len(failed) > 0 {
+	previousBatchID := r.Params.Get("ack")
+	if previousBatchID == "" && len(failed) > 0 {
 		return &web.InvalidError{What: "parameter ack", Want: "the ID of the batch whose documents have failed"}
 	}
 	options.CloseWhenNoDocsLeft = wait == 0
 	return h.withHubUntilShutdown(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
-		if previous != "" {
-			if err := hub.Ack(r.HTTP.Context(), name, previous, failed); err != nil {
+		if previousBatchID != "" {
+			if err := hub.Ack(r.HTTP.Context(), name, previousBatchID, failed); err != nil {
 				return err
 			}
 		}
@@ -76,7 +77,7 @@ func writePolledBatch(r *web.Response, batch *subscription.Batch) error {
 // ackBatch acknowledges a batch, and responds once the position is saved. A server shutdown waits
 // for it, as for any write.
 func (h *handler) ackBatch(r *web.Request) error {
-	batch, err := batchParam(r)
+	batchID, err := batchIDParam(r)
 	if err != nil {
 		return err
 	}
@@ -85,13 +86,15 @@ func (h *handler) ackBatch(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Ack(r.HTTP.Context(), name, batch, failed) })
+	return h.withHub(r, func(hub *subscription.Hub, name string) error {
+		return hub.Ack(r.HTTP.Context(), name, batchID, failed)
+	})
 }
 
 // extendBatch extends the visibility timeout of a batch: the time that the worker has to
 // acknowledge the batch before it is delivered again.
 func (h *handler) extendBatch(r *web.Request) error {
-	batch, err := batchParam(r)
+	batchID, err := batchIDParam(r)
 	if err != nil {
 		return err
 	}
@@ -100,7 +103,7 @@ func (h *handler) extendBatch(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, extension) })
+	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batchID, extension) })
 }
 
 // withHub calls fn with the database's subscription.Hub, which serves the workers of all its
@@ -185,6 +188,9 @@ func readWorkerOptions(r *web.Request) (opts subscription.WorkerOptions, err err
 	return opts, err
 }
 
+// readExplicitAck reads the parameter "ack" of a stream, and reports whether the worker
+// acknowledges each batch itself ("explicit"). By default ("sent"), the server acknowledges a batch
+// once it has sent it. In nextBatch, the parameter of the same name holds a batch ID instead.
 func readExplicitAck(r *web.Request) (bool, error) {
 	text := r.Params.Get("ack")
 	explicit := strings.EqualFold(text, "explicit")
@@ -202,7 +208,7 @@ func subscriptionName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-func batchParam(r *web.Request) (string, error) {
+func batchIDParam(r *web.Request) (string, error) {
 	batch := r.Params.Get("batch")
 	if batch == "" {
 		return "", &web.InvalidError{What: "parameter batch", Want: "the ID of a batch, as its member Batch has it"}

@@ -39,7 +39,7 @@ type LogFolder struct {
 	Timeline *Timeline     // nil if the timeline file is missing or unreadable; the log can be restored without it
 	File     Object        // the timeline file; zero if there is none
 	Files    []LogFile     // sorted by First, then Last
-	Cluster  []ClusterFile // sorted by Index
+	Cluster  []ClusterFile // the files of cluster data, sorted by Index
 	// Faults lists the files whose size differs from the size in their name.
 	Faults []*DamagedError
 }
@@ -68,15 +68,15 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 	return list(ctx, t, key, func(string) bool { return true })
 }
 
-// ListOwn is like List, but includes only the folders that the task o created. A copy of such a
-// folder, in a subfolder or under another name, does not belong to the task, which must not count
-// it, add to it or delete it.
-func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
+// ListOwn is like List, but includes only the folders that were created by the backup task that
+// owner identifies. A copy of such a folder, in a subfolder or under another name, does not belong
+// to the task, which must not count it, add to it or delete it.
+func ListOwn(ctx context.Context, t objstore.Target, key *Key, owner Owner) (*Catalog, error) {
 	var lastFolder string // isOwn is cached for this folder, because the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
 		if folder, _, _ := strings.Cut(name, "/"); folder != lastFolder {
-			lastFolder, isOwn = folder, isOwnFolder(o, folder)
+			lastFolder, isOwn = folder, isOwnFolder(owner, folder)
 		}
 		return isOwn
 	})
@@ -123,11 +123,12 @@ func list(ctx context.Context, t objstore.Target, key *Key, include func(name st
 			return nil, err
 		}
 	}
-	l.sort()
+	l.finish()
 	return &l.Catalog, nil
 }
 
-// add classifies one listed file by its name.
+// add classifies one listed file by its name. Each file of a backup, other than its manifest,
+// starts out as unclaimed; lister.claim removes it from that group if a manifest names it.
 func (l *lister) add(o objstore.Object) {
 	folder, base := parentFolder(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
@@ -193,6 +194,9 @@ func (f *LogFolder) add(o objstore.Object, base string) bool {
 	return true
 }
 
+// readMetadataFiles reads the manifests and timeline files with up to listFetchers goroutines, and
+// fills in l.Backups and l.Unreadable. Each goroutine stops at its first error from the target,
+// which it stores in its own element of failures.
 func (l *lister) readMetadataFiles(ctx context.Context, t objstore.Target, key *Key) error {
 	var wg sync.WaitGroup
 	failures := make([]error, min(listFetchers, len(l.metadataFiles)))
@@ -296,7 +300,9 @@ func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 	return true, r.Close()
 }
 
-func (l *lister) sort() {
+// finish adds the files that no manifest has claimed to the catalog, and sorts all of the catalog's
+// lists.
+func (l *lister) finish() {
 	for _, group := range l.unclaimed {
 		if len(group.Files) > 0 {
 			l.Unclaimed = append(l.Unclaimed, *group)
@@ -312,8 +318,9 @@ func (l *lister) sort() {
 	}
 }
 
-// Log returns the shipped log of the named timeline, or nil. If there are several copies, it
-// returns the one that extends furthest, and among those the one with the most files.
+// Log returns the shipped log of the named timeline, or nil. If the target has several copies of
+// the timeline's folder, Log returns the one that extends furthest, and among those the one with
+// the most intact log files.
 func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	for _, log := range c.Logs {
 		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.rank(), best.rank()) > 0) {

@@ -106,6 +106,9 @@ func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error
 
 func (remoteDeleteCommand) SizeBytes() int { return 0 }
 
+// No backup contains the counter and the time series while their document is deleted, and
+// recreating the document gives them no new etag. The next backup must find them anyway, through
+// transfer.Position.Hidden, even if another backup was taken in between.
 func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	for _, fullBackupAfterDelete := range []bool{false, true} {
 		c := newChain(t)
@@ -128,8 +131,9 @@ func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 }
 
 // Each case disrupts a chain, expects a *logical.FullNeededError with the given reason, and then
-// checks that a new chain works. A replica ID has 22 characters. In the last case the cleaner needs
-// two passes, because a pass purges only tombstones that existed at the previous one.
+// checks that a new chain works. A replica ID has 22 characters. In the last case, backups may
+// retain only one tombstone (BackupHeldMax), so the cleaner purges the two despite the hold. It
+// needs two passes, because a pass purges only tombstones that existed at the previous one.
 func TestWrite_RequiresFullBackup(t *testing.T) {
 	wantFullNeeded := func(reason string, disrupt func(c *chain)) {
 		t.Helper()
@@ -140,7 +144,7 @@ func TestWrite_RequiresFullBackup(t *testing.T) {
 		disrupt(c)
 		_, err := c.tryBackUp()
 		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), reason) {
-			t.Errorf("got %v, want %q", err, reason)
+			t.Errorf("got %v, want an error that contains %q", err, reason)
 		}
 		c.point, c.files = logical.Point{}, nil
 		c.backUp()
@@ -259,7 +263,7 @@ func TestRestore_RejectsInvalidChain(t *testing.T) {
 	wantRestoreError := func(want string, files ...[]byte) {
 		t.Helper()
 		if _, err := restoreFiles(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+			t.Errorf("got %v, want an error that contains %q", err, want)
 		}
 	}
 	wantRestoreError("file 1 of the backup: it is an incremental backup", first)
@@ -286,7 +290,7 @@ func TestWrite_OutputCanBeImported(t *testing.T) {
 	stats, err := db.Stats()
 	if got := stats.Documents; err != nil || len(report.Notes) > 0 ||
 		(logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
-		t.Errorf("the import gave %+v with notes %q, want %+v: %v", got, report.Notes, result.Counts, err)
+		t.Errorf("the import gave %+v with notes %q, want the counts %+v and no notes (error of Stats: %v)", got, report.Notes, result.Counts, err)
 	}
 	backuptest.Equal(t, backuptest.ClusterDigest(t, cluster, "copy"), backuptest.ClusterDigest(t, c.src.Cluster, "shop"))
 }

@@ -17,7 +17,7 @@ type Points struct {
 	Databases []*DatabasePoints
 	Problems  []string
 	NeedsKey  bool            // some files are encrypted with a key that was not given
-	List      []OfficialPoint // the restorable backups in the form that official clients read, newest first
+	List      []OfficialPoint // the restorable backups in the form that RavenDB's clients read, newest first
 }
 
 // DatabasePoints lists the restore points of one database, oldest first.
@@ -110,7 +110,7 @@ func (loc *Location) Points() *Points {
 	if wanted := loc.source.SourceDatabase; wanted != "" {
 		p.Databases = slices.DeleteFunc(p.Databases, func(d *DatabasePoints) bool { return d.ID != wanted && !strings.EqualFold(d.Name, wanted) })
 	}
-	p.addOfficial()
+	p.addOfficialPoints()
 	return p
 }
 
@@ -146,19 +146,20 @@ func (p *Points) addTimelines(overview plan.Overview) {
 	}
 }
 
-func (p *Points) addOfficial() {
+// addOfficialPoints fills p.List from the restorable backups in p.Databases.
+func (p *Points) addOfficialPoints() {
 	for _, d := range p.Databases {
-		files := map[string]int{} // number of files of each chain so far
+		backupCounts := map[string]int{} // for each chain's folder, the number of backups from its last full backup on
 		for _, b := range d.Backups {
-			if files[b.Chain]++; b.Full {
-				files[b.Chain] = 1
+			if backupCounts[b.Chain]++; b.Full {
+				backupCounts[b.Chain] = 1
 			}
 			if b.Problem == "" {
 				p.List = append(p.List, OfficialPoint{
 					DateTime: b.Time, Location: strings.TrimSuffix(p.Location+"/"+b.Chain, "/"), FileName: b.FileName,
 					DatabaseName: d.Name, NodeTag: b.NodeTag,
 					IsSnapshotRestore: b.Kind == archive.Snapshot, IsIncremental: !b.Full, IsEncrypted: b.Encrypted,
-					FilesToRestore: files[b.Chain],
+					FilesToRestore: backupCounts[b.Chain],
 				})
 			}
 		}

@@ -9,15 +9,15 @@ import (
 
 func atMinute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
 
-// reportLog merges into s the status of a Runner with one target, at minute now. The Runner reports
-// the commits after minute since as unprotected. If shipped is set, it has shipped the commits up
-// to that minute; otherwise it has shipped nothing.
-func reportLog(s *Status, location string, now, since int, shipped bool) {
-	log := &backup.LogStatus{UnprotectedFor: atMinute(now).Sub(atMinute(since))}
+// reportLog merges into s the status that a Runner with one target reports at nowMinute. The Runner
+// reports the commits after sinceMinute as unprotected. If shipped is set, it has shipped the
+// commits up to sinceMinute; otherwise it has shipped nothing.
+func reportLog(s *Status, location string, nowMinute, sinceMinute int, shipped bool) {
+	log := &backup.LogStatus{UnprotectedFor: atMinute(nowMinute).Sub(atMinute(sinceMinute))}
 	if shipped {
-		log.Time = atMinute(since)
+		log.Time = atMinute(sinceMinute)
 	}
-	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(now))
+	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(nowMinute))
 }
 
 // wantUnprotected checks Target.UnprotectedFor, the period whose commits may be missing from the
@@ -77,7 +77,7 @@ func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
 	reportLog(&s, "/a", 10, 0, false)
 	wantUnprotected(t, "between two saves", s.Extrapolate(atMinute(11), false), 11)
 	if got := s.Extrapolate(atMinute(11), false).Targets[0].Error; got != "" {
-		t.Errorf("got the error %q for a status that was just saved", got)
+		t.Errorf("the target of a status that was just saved has the error %q, want none", got)
 	}
 	wantUnprotected(t, "after the owner was lost", s.Extrapolate(atMinute(30), true), 30)
 	reportLog(&s, "/a", 40, 40, true)

@@ -27,26 +27,27 @@ const (
 	earliestTimestamp = -2
 )
 
-// refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
-// except on the first call.
+// refreshPartitions starts reading the partitions that the consumer does not read yet. stored has
+// the offsets that the sink has stored, by topic. Only Open passes it; later calls pass nil.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
-	cluster, err := describeTopics(ctx, c.client, c.options.Queues)
+	metadata, err := describeTopics(ctx, c.client, c.options.Queues)
 	if err != nil {
 		return err
 	}
 	c.refreshedAt = time.Now()
 	var added []topicPartition
-	newTopics := map[string]bool{} // topics without stored offsets
-	for i := range cluster.Topics {
-		described := &cluster.Topics[i]
-		name, logID := topicName(described), topicLogID(cluster, described)
+	// topics seen for the first time in this call, for which the sink has stored no offsets
+	topicsWithoutOffsets := map[string]bool{}
+	for i := range metadata.Topics {
+		described := &metadata.Topics[i]
+		name, logID := topicName(described), topicLogID(metadata, described)
 		if err := kerr.ErrorForCode(described.ErrorCode); err != nil {
 			return topicError(name, "Read", err)
 		}
 		t := c.topics[name]
 		if t == nil {
 			t = &topic{logID: logID, partitions: map[int32]*partition{}}
-			c.topics[name], newTopics[name] = t, stored[name].Log == ""
+			c.topics[name], topicsWithoutOffsets[name] = t, stored[name].Log == ""
 		}
 		if t.logID != logID {
 			return fmt.Errorf("topic %q was deleted and created again: the sink reads it from its beginning", name)
@@ -60,34 +61,34 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 	if len(added) == 0 {
 		return nil
 	}
-	return c.assign(ctx, added, stored, newTopics)
+	return c.assign(ctx, added, stored, topicsWithoutOffsets)
 }
 
 // topicLogID returns an ID that distinguishes a topic from other topics of the same name: its topic
-// ID, or the cluster ID if the brokers are too old to have topic IDs.
-func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
+// ID, or the ID of the Kafka cluster if the brokers are too old to have topic IDs.
+func topicLogID(metadata *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
 		return hex.EncodeToString(t.TopicID[:])
-	case cluster.ClusterID != nil:
-		return "cluster " + *cluster.ClusterID
+	case metadata.ClusterID != nil:
+		return "cluster " + *metadata.ClusterID
 	}
 	return "unknown"
 }
 
 // assign chooses the start offsets of partitions, and starts reading them. It takes the first of
 // these that applies:
-//   - the offset that the sink has stored;
-//   - for a topic in newTopics whose Start is consume.Configured, the offset of the configured
-//     consumer group;
-//   - for a topic in newTopics, the end of the partition if the sink skips the backlog;
+//   - the offset that the sink has stored, unless it belongs to an earlier topic of the same name;
+//   - for a topic in topicsWithoutOffsets whose Start is consume.Configured, the offset of the
+//     configured consumer group;
+//   - for a topic in topicsWithoutOffsets, the end of the partition if the sink skips the backlog;
 //   - the beginning of the partition.
 //
 // A partition that is added to a topic later is therefore read from its beginning. For each offset
-// that was not stored, assign queues a marker at the preceding offset, so that the sink stores the
-// start.
+// that was not stored, assign queues a marker at the preceding offset (see consumer.markers), so
+// that the sink stores the start.
 func (c *consumer) assign(
-	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
+	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, topicsWithoutOffsets map[string]bool,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -101,7 +102,7 @@ func (c *consumer) assign(
 	}
 	groupOffsets, err := c.groupOffsets(ctx,
 		slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool {
-			return !newTopics[tp.topic] || stored[tp.topic].Start != consume.Configured
+			return !topicsWithoutOffsets[tp.topic] || stored[tp.topic].Start != consume.Configured
 		}))
 	if err != nil {
 		return err
@@ -112,7 +113,7 @@ func (c *consumer) assign(
 		next, isStored := stored[tp.topic].Next[tp.partition]
 		if isStored = isStored && stored[tp.topic].Log == t.logID; !isStored {
 			var inGroup bool
-			if next, inGroup = groupOffsets[tp]; !inGroup && newTopics[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
+			if next, inGroup = groupOffsets[tp]; !inGroup && topicsWithoutOffsets[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
 				next = endOffsets[tp]
 			}
 			next = min(max(next, firstOffsets[tp]), endOffsets[tp])
@@ -176,7 +177,7 @@ func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition,
 
 // groupOffsets returns the committed offsets of the consumer group in the option group.id, so that
 // a sink can take over from another consumer. It never reads the default group, which is named
-// after the sink, because a sink of the same name in another cluster commits there too.
+// after the sink, because a sink of the same name in another Rookery cluster commits there too.
 func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition) (map[topicPartition]int64, error) {
 	offsets := map[topicPartition]int64{}
 	if len(partitions) == 0 || c.parsedOptions["group.id"] == "" {

@@ -10,7 +10,11 @@ import (
 )
 
 // Each script also runs with a suffix that has no effect but rules out the fast path, so that the
-// engine runs it.
+// engine runs it. Both runs must give the same change, size and error.
+//
+// The table maps each script to whether it qualifies for the fast path. The scripts that do not
+// qualify have, in order, a duplicate key, an integer key, an inherited property, arithmetic, and a
+// second line that continues the call.
 func TestApply_FastPathMatchesEngine(t *testing.T) {
 	if strconv.IntSize < 64 {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")
@@ -38,7 +42,7 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		for _, def := range []etldef.Definition{ravenDef, sqlDef, kafkaDef} {
 			fast, slow := s.newTask(def, ordersTransform(source)), s.newTask(def, ordersTransform(source+"\n;;void 0"))
 			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
-				t.Fatalf("%s: HasFastPath() = %t, want the value in the table, and false with a suffix", source, fast.HasFastPath())
+				t.Fatalf("%s: HasFastPath() = %t; want the value listed for this script, and false once the no-op suffix is appended", source, fast.HasFastPath())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				for row, err := range fast.cursor.Read(tx) {

@@ -71,12 +71,12 @@ func (f *Folder) currentConnection(ctx context.Context) (*connection, error) {
 }
 
 // withClient calls connection.withClient on the current connection, connecting first if necessary.
-func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
+func (f *Folder) withClient(ctx context.Context, fn func(*sftp.Client) error) error {
 	conn, err := f.currentConnection(ctx)
 	if err != nil {
 		return err
 	}
-	return conn.withClient(ctx, requests)
+	return conn.withClient(ctx, fn)
 }
 
 // stat returns information about a file, or nil if there is no such file or name is a directory.
@@ -220,8 +220,9 @@ func (f *Folder) Close() error {
 }
 
 // convertError converts the error of an SFTP call, which may be nil, for the callers of the target.
-// A missing permission becomes an *objstore.RefusedError, which is not retried. action and name
-// describe the call in error messages.
+// A missing permission on the server becomes an *objstore.RefusedError, which is not retried. A
+// network error can match fs.ErrPermission too, but does not come from the server, and is returned
+// unchanged. action and name describe the call in error messages.
 func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	status, _ := errors.AsType[*sftp.StatusError](err)
 	_, isNetworkError := errors.AsType[*net.OpError](err)
