@@ -51,7 +51,7 @@ func (w *writeID) recordUncertain(n node, err error) {
 func (w *writeID) recordFinalError(n node, err error) {
 	switch {
 	case is[*TimeoutError](err), is[*AnswerError](err):
-		// for example, the write committed but timed out waiting for replicas
+		// The write may have committed: it timed out waiting for replicas, or its response was unreadable.
 		w.recordUncertain(n, err)
 	case is[*ConcurrencyError](err), is[*ScriptError](err):
 		// The node evaluated the write instead of replaying a receipt, so no earlier attempt was

@@ -42,7 +42,8 @@ func (s *Store) ensureTopology(ctx context.Context) error {
 }
 
 // refreshTopology fetches the topology, trying the known nodes first and then the configured URLs.
-// It uses the first response, even if that says that the database does not exist.
+// It stops at the first node that returns a usable topology, denies access, or says that the
+// database does not exist.
 func (s *Store) refreshTopology(ctx context.Context) error {
 	downErr := &NodesDownError{}
 	var tried []string

@@ -36,7 +36,7 @@ func hasDatabase(c *cluster.Cluster, name string) bool {
 // recover from the full disk without them. (SetSizeBytesMax(0) removes the disk's limit.)
 func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	disk, random := memfs.New(memfs.WithoutCrashes()), rand.New(rand.NewPCG(3, 4))
+	disk, random := memfs.New(memfs.WithoutCrashTracking()), rand.New(rand.NewPCG(3, 4))
 	c := mustOpen(t, testOptions(disk))
 	propose(t, c, state.CreateDatabase{Name: "kept"})
 	disk.SetSizeBytesMax(disk.UsedBytes())
@@ -97,7 +97,7 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 // Open allows.
 func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	c := mustOpen(t, testOptions(disk))
 	for i := range 5 {
 		propose(t, c, state.CreateDatabase{Name: fmt.Sprint("db", i)})

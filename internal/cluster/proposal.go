@@ -64,6 +64,7 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	if p.SealedFor != "" {
 		header.Version = sealedVersion
 	}
+	// SubscriptionsVersion is cluster version 3; see commandVersion.
 	if raise, ok := p.Command.(state.RaiseVersion); ok && raise.To >= state.SubscriptionsVersion {
 		header.Version = min(raise.To, commandVersion)
 	}

@@ -184,7 +184,7 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 // once, in order.
 func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashes()))
+	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashTracking()))
 	const n = values.SealedNamesMax*2 + 100
 	all := make([]string, n)
 	for i := range all {

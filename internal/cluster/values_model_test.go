@@ -158,7 +158,7 @@ func TestValues_MatchMapBasedReference(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		encrypted := rapid.Bool().Draw(t, "encrypted")
-		fs := memfs.New(memfs.WithoutCrashes())
+		fs := memfs.New(memfs.WithoutCrashTracking())
 		var hours atomic.Int64 // atomic, because the storage environment's goroutines read it too
 		clock := func() time.Time { return noon.Add(time.Duration(hours.Load()) * time.Hour) }
 		reopen := func() *cluster.Cluster {

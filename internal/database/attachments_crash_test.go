@@ -99,7 +99,7 @@ func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bo
 // A reader can read a content to its end even if its last attachment is deleted meanwhile. The
 // content is removed afterwards.
 func TestContent_StaysWhileItIsRead(t *testing.T) {
-	db, err := database.Open(smallOptions(memfs.New(memfs.WithoutCrashes())))
+	db, err := database.Open(smallOptions(memfs.New(memfs.WithoutCrashTracking())))
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
 	ctx := context.Background()

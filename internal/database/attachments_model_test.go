@@ -58,7 +58,7 @@ type attachmentMachine struct {
 var modelDocumentIDs = []string{"users/1", "users/2", "users/3"}
 
 func newAttachmentMachine(t *rapid.T) *attachmentMachine {
-	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*modelDocument{}}
+	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashTracking()), model: map[string]*modelDocument{}}
 	for _, id := range modelDocumentIDs {
 		m.model[id] = &modelDocument{attachments: map[string]modelAttachment{}}
 	}

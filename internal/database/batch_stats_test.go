@@ -37,7 +37,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 // batchesKeptMax.
 func TestBatches_KeepsTheNewest(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	const listedMax, extra = 512, 100
 	for i := range listedMax + extra {
 		if err := db.Do(t.Context(), newPut(fmt.Sprint(i), `{}`)); err != nil {

@@ -38,7 +38,7 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 // out of order.
 func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	const failAt = 30
-	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")
+	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashTracking())), errors.New("injected command failure")
 	var pending []*database.PendingBatch
 	var last *database.PendingBatch
 	for i := range 40 {

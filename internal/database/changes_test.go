@@ -110,7 +110,7 @@ func TestChanges_OmitFailedCommits(t *testing.T) {
 // Many writers update one document. Each finds that its own change has been published when Do
 // returns. Run this test with the race detector.
 func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	sub := watchAll(t, db)
 	const writers, perWriter = 16, 50
 	var mu sync.Mutex // guards seen, and serializes the calls of Take
@@ -186,7 +186,7 @@ func TestChanges_ArePublishedByReplay(t *testing.T) {
 func BenchmarkDo_Watched(b *testing.B) {
 	for _, watchers := range []int{0, 1, 100} {
 		b.Run(fmt.Sprintf("watchers=%d", watchers), func(b *testing.B) {
-			db := openDB(b, memfs.New(memfs.WithoutCrashes()))
+			db := openDB(b, memfs.New(memfs.WithoutCrashTracking()))
 			for i := range watchers {
 				sub := changes.NewSubscription()
 				must(b, sub.Do(changes.Command{Watch: changes.Watch{Kind: changes.SingleDocument, Name: fmt.Sprint("a", i)}}))

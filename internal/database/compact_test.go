@@ -361,7 +361,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 }
 
 func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {
 		t.Errorf("Compact(missing database) = %v, want a *storage.MissingError", err)

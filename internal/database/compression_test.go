@@ -146,7 +146,7 @@ func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, encrypted := range []bool{false, true} {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		o := smallOptions(disk)
 		if encrypted {
 			o.Encryption = storagetest.Encryption(0, 1)

@@ -202,7 +202,7 @@ func TestCrash_KeepsConsumerPositions(t *testing.T) {
 
 // Compaction preserves the positions of consumers.
 func TestCompact_KeepsConsumerPositions(t *testing.T) {
-	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
+	o := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	db, err := database.Open(o)
 	must(t, err)
 	must(t, db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "users/1", Data: mustDoc(t, `{}`)}}))

@@ -17,7 +17,7 @@ import (
 // that it failed together with the put.
 func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	options := smallOptions(disk)
 	options.Storage.ManualFlush = true
 	db, err := database.Open(options)

@@ -70,7 +70,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 	seed := envNumber("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
 	values := &fakeValues{}
-	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
+	o := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	// small indexing batches, so that the documents that refer to one value are mapped over several
 	// batches
 	o.Values, o.BatchBytesMax = values, 1<<9

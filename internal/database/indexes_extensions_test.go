@@ -97,7 +97,7 @@ func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 	first := envNumber("ROOKERY_SEED", 1)
 	for seed := first; seed < first+seeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 1))
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		o := smallOptions(disk)
 		if seed%2 == 0 {
 			o.BatchBytesMax = 1 << 10 // so that a series is mapped over many indexing batches
@@ -241,7 +241,7 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 // maps.
 func TestIndexes_MapOnlyChangedItems(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	must(t, db.Do(t.Context(), newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)))
 	appendSeries := func(from, n int) *database.ChangeSeries {
 		c := &database.ChangeSeries{}

@@ -22,7 +22,7 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
 		synctest.Test(t, func(t *testing.T) {
-			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+			disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 			db := openDB(t, disk)
 			putUser := func(id string) {
 				t.Helper()

@@ -23,7 +23,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	if !testing.Short() {
 		rounds = 3000
 	}
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	const writers = 4
 	// acked[w] is the last acknowledged step of writer w. Odd steps put the writer's document with
@@ -78,7 +78,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 
 // A caller that waits after its write always finds that write in the index.
 func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	for v := range 300 {
 		if v%3 == 2 {
@@ -101,7 +101,7 @@ func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 // collections. wantStale lets the index catch up, pauses it, runs the commands, and then checks
 // whether the index is stale.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	wantStale := func(want bool, commands ...database.Command) {
 		t.Helper()

@@ -151,7 +151,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 // the state of byName and the list of obsolete indexes.
 func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
-	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
+	o := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	o.Now = func() time.Time { return time.Unix(1e9, 0).Add(time.Duration(minutes.Load()) * time.Minute) }
 	db, err := database.Open(o)
 	must(t, err)
@@ -185,7 +185,7 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 
 // An index with corrupt files reports the error without affecting others, and can be reset.
 func TestIndexes_CorruptIndexDoesNotAffectOthers(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openDB(t, disk)
 	must(t, db.Do(t.Context(), newPut("users/1", `{"name":"Ada","@metadata":{"@collection":"Users"}}`)))
 	requirements := func(collection string) index.Requirements {
@@ -232,7 +232,7 @@ func isFaulty(err error) bool {
 
 // An index over counters reflects every counter change, and the creation and deletion of documents.
 func TestIndexes_OverCounters(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	user := newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	increment := func(name string, n int64) {
 		t.Helper()

@@ -93,7 +93,7 @@ func holdLeases(b *testing.B, db *database.DB, interval time.Duration, stop chan
 // BenchmarkDo_ReadSet measures one in-memory writer that puts one document with read sets of
 // various sizes.
 func BenchmarkDo_ReadSet(b *testing.B) {
-	db := benchOpen(b, memfs.New(memfs.WithoutCrashes()), 100_000)
+	db := benchOpen(b, memfs.New(memfs.WithoutCrashTracking()), 100_000)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, n := range []int{0, 100, 10_000} {
 		b.Run(fmt.Sprintf("documents=%d", n), func(b *testing.B) {

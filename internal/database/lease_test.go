@@ -37,7 +37,7 @@ func readLeased(t testing.TB, db *database.DB, token, id string) (out string) {
 // first.
 func openWithClock(t testing.TB, now *time.Time, configure func(*database.Options)) *database.DB {
 	t.Helper()
-	opts := smallOptions(memfs.New(memfs.WithoutCrashes()))
+	opts := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	opts.Now = func() time.Time { return *now }
 	if configure != nil {
 		configure(&opts)
@@ -124,7 +124,7 @@ func TestLease_EndsBeforeWritesAreRefused(t *testing.T) {
 
 // A database with open leases closes and unlocks its directory at once.
 func TestClose_EndsLeases(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openDB(t, disk)
 	lease, err := db.BeginLease(time.Second)
 	must(t, err)
@@ -143,7 +143,7 @@ func TestClose_EndsLeases(t *testing.T) {
 // Many readers share a snapshot while it is overwritten and its lease ends. Each reader sees either
 // that snapshot or a *LeaseEndedError.
 func TestLease_ConcurrentReadersSeeOneSnapshot(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	var wg sync.WaitGroup
 	for w := range 4 {

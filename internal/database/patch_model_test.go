@@ -68,7 +68,7 @@ var patchCases = []patchCase{
 func TestPatch_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
+		db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 		defer func() { _ = db.Close() }()
 		model := map[string]*patchModelDoc{}
 		ids := []string{"a", "b", "c"}

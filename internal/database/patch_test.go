@@ -58,7 +58,7 @@ func newPatch(id, source string, args ...string) *database.Patch {
 // patch, with two patches in one Batch, or from the patch of document "b". No increment may be
 // lost.
 func TestPatch_LosesNoUpdate(t *testing.T) {
-	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
 		if err := db.Do(t.Context(), newPut(id, `{"v":0}`)); err != nil {
 			t.Fatal(err)
@@ -97,7 +97,7 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
-	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{Steps: 100_000_000, Time: 200 * time.Millisecond})
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{Steps: 100_000_000, Time: 200 * time.Millisecond})
 	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 // The earlier commands of a Batch may change the state that a script saw during planning. A failure
 // during planning therefore does not reject the Batch: only a failure in the writer does.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
-	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	patchAfterDelete := newPatch("a", `throw new Error('a is there')`)
 	patchAfterDelete.In.IfMissing.Script = `this.v = 2`
@@ -161,7 +161,7 @@ func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 // A recording holds the puts and deletes that a patch made, not its script. The replay therefore
 // reproduces even the result of Math.random, and the ID that put('x/') generated from etag 2.
 func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openScripted(t, disk, script.Limits{})
 	if err := db.StartRecording("first.rec"); err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 	if err := db.StopRecording(); err != nil {
 		t.Fatal(err)
 	}
-	other := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
+	other := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	if result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil || result.Skipped > 0 {
 		t.Fatalf("Replay = %+v, %v, want nothing skipped", result, err)
 	}

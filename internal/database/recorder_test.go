@@ -200,7 +200,7 @@ func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
 // of an entry.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inner := memfs.New(memfs.WithoutCrashes())
+	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
 	disk.Fail(func(op errorfs.Op) error {
 		if op.HasKind(errorfs.WriteAt) && strings.Contains(op.Name, "recordings") && op.Off > 0 {
@@ -236,7 +236,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 // A recording has every acknowledged command of concurrent writers, even if it is stopped during
 // further writes.
 func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	// This hook fails nothing. It yields at each file operation to simulate a slow disk, so that
 	// batches overlap.
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })

@@ -25,7 +25,7 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 		// journalLatency delays every write or sync of a journal, and dataLatency only the next one
 		// of the data file
 		var journalLatency, dataLatency atomic.Int64
-		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
+		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashTracking()), Delay: func(name string, _ int) error {
 			switch {
 			case strings.HasSuffix(name, ".journal"):
 				<-time.After(time.Duration(journalLatency.Load()))

@@ -64,7 +64,7 @@ type indexFixture struct {
 
 func newIndexFixture(t rapid.TB) *indexFixture {
 	t.Helper()
-	fi := &indexFixture{docs: querytest.Model{}, copies: 1, disk: memfs.New(memfs.WithoutCrashes())}
+	fi := &indexFixture{docs: querytest.Model{}, copies: 1, disk: memfs.New(memfs.WithoutCrashTracking())}
 	fi.open(t)
 	return fi
 }

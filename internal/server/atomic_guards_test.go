@@ -38,7 +38,7 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"
 	const seenVector = "RAFT:9000-" + originalID
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	data, err := jsondoc.Parse([]byte(`{"v":1}`))
 	if err == nil {
@@ -65,7 +65,7 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 // end of this cluster's log.
 func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	err := db.Do(t.Context(), newWriteCommand(db.Store(), func(tx *storage.WriteTx) error {
 		return replicateX(s, db, tx, 9000, json.RawMessage(`{"v":1}`))
@@ -84,7 +84,7 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 // removes it.
 func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	t.Parallel()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	release := s.Cluster().HoldTransactions(db.GroupID())
 	if err := saveX(t, s, "", `{}`); err != nil {

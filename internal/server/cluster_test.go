@@ -55,7 +55,7 @@ func (n *testNode) hasLogged(text string) bool {
 
 func startNode(t *testing.T, network *clustertest.Network, host string, settings ...string) *testNode {
 	t.Helper()
-	n := &testNode{t: t, network: network, host: host, disk: memfs.New(memfs.WithoutCrashes()), stop: func() {}}
+	n := &testNode{t: t, network: network, host: host, disk: memfs.New(memfs.WithoutCrashTracking()), stop: func() {}}
 	t.Cleanup(func() { n.stop() })
 	n.restart(settings...)
 	return n

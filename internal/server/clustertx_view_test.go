@@ -62,7 +62,7 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 // replication might.
 func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", commitXY(t, s, json.RawMessage(`{"v":1}`))); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestView_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
 // lost. Here the lost transaction has the index 1000, which is beyond the end of the log.
 func TestView_DoesNotWaitForALostTransaction(t *testing.T) {
 	t.Parallel()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	lost := newWriteCommand(db.Store(), func(tx *storage.WriteTx) error { return replicateX(s, db, tx, 1000, json.RawMessage(`{"v":1}`)) })
 	if err := db.Do(t.Context(), lost); err != nil {

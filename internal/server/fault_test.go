@@ -101,7 +101,7 @@ func TestServer_FailedRaftLogDoesNotAffectOpenDatabases(t *testing.T) {
 
 func TestOpen_FailsOnADamagedRaftLog(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	s := mustOpen(t, testOptions(disk))
 	mustCreate(t, s, "a")
 	mustClose(t, s)

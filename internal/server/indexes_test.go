@@ -66,7 +66,7 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 func TestServer_RemovesSupersededAutoIndexes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		o := testOptions(memfs.New(memfs.WithoutCrashes()))
+		o := testOptions(memfs.New(memfs.WithoutCrashTracking()))
 		o.Now = time.Now
 		s := mustOpen(t, o)
 		db := mustCreate(t, s, "Shop")

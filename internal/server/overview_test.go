@@ -22,7 +22,7 @@ func TestClusterOverview_ReportsAndClearsFullDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		o := testOptions(disk)
 		o.Now = time.Now
 		s := mustOpen(t, o)

@@ -166,7 +166,7 @@ func Open(o Options) (*Server, error) {
 		offlineRequests: make(chan *offlineWork), reconcileWakeup: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
 	if o.Config.RunInMemory {
-		s.fs = memfs.New(memfs.WithoutCrashes())
+		s.fs = memfs.New(memfs.WithoutCrashTracking())
 	}
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()

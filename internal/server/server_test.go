@@ -339,7 +339,7 @@ func waitAllDeleted(t *testing.T, s *server.Server) {
 
 func TestServer_CorruptDatabaseDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
-	fs := memfs.New(memfs.WithoutCrashes())
+	fs := memfs.New(memfs.WithoutCrashTracking())
 	s := mustOpen(t, testOptions(fs))
 	mustCreate(t, s, "good")
 	mustCreate(t, s, "bad")
@@ -422,7 +422,7 @@ func TestCreateDatabase_CanceledContextTimesOutOrSucceeds(t *testing.T) {
 
 func TestServer_ConcurrentCreateDisableAndDelete(t *testing.T) {
 	t.Parallel()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
@@ -504,7 +504,7 @@ func FuzzDirName(f *testing.F) {
 
 // BenchmarkDatabase measures how long Server.Database takes to find an open database.
 func BenchmarkDatabase(b *testing.B) {
-	s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	mustCreate(b, s, "Shop")
 	ctx := b.Context()
 	b.ReportAllocs()

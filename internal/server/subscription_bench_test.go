@@ -17,7 +17,7 @@ import (
 func BenchmarkAcknowledge(b *testing.B) {
 	for _, c := range []struct{ active, idle, databases int }{{1, 0, 1}, {1, 1000, 1}, {1, 0, 50}, {200, 0, 1}, {200, 1000, 1}} {
 		b.Run(fmt.Sprintf("active=%d/idle=%d/databases=%d", c.active, c.idle, c.databases), func(b *testing.B) {
-			s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashes())))
+			s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 			for i := 1; i < c.databases; i++ {
 				mustCreate(b, s, fmt.Sprint("other", i))
 			}

@@ -120,7 +120,7 @@ type committedTx struct {
 func TestTransactions_AreSerializable(t *testing.T) {
 	t.Parallel()
 	const sessions, rounds = 8, 60
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	var mu sync.Mutex // guards the variables below
 	var history []committedTx
@@ -450,7 +450,7 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 // before or after it. In each case the transaction is applied completely or not at all.
 func TestTransactions_StayAtomicWhenRacingOrdinaryWrites(t *testing.T) {
 	t.Parallel()
-	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
 	db := mustCreate(t, s, "db")
 	for i := range 200 {
 		sess, err := loadSession(t.Context(), s, "a", "b")

@@ -147,7 +147,7 @@ func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 // environment must refuse writes; after a full disk it must accept them again.
 func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, cause error, failsBeforeNextTx bool) {
 	t.Helper()
-	inner := memfs.New(memfs.WithoutCrashes())
+	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
 	env := storagetest.OpenWith(t, storagetest.Options(disk))
 	must(t, put(env, "a", "0"))
@@ -205,7 +205,7 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 
 // A commit that is still pending when the environment fails must never be written.
 func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
-	inner := memfs.New(memfs.WithoutCrashes())
+	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "a", "0"))
@@ -242,7 +242,7 @@ func randomString(n int) string {
 // written.
 func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	const writers, commitsPerWriter = 8, 200
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	// simulate disk latency, so that commits are pipelined
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
 	opts := storagetest.Options(disk)

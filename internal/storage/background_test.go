@@ -18,7 +18,7 @@ import (
 // log is unsynced.
 func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+		opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 		opts.ManualFlush = false
 		env := storagetest.OpenWith(t, opts)
 		before := env.Stats()
@@ -43,7 +43,7 @@ func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 // A flush that failed on a full disk is retried automatically once space is available.
 func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 		opts := storagetest.Options(disk)
 		opts.ManualFlush, opts.JournalBytesMin = false, 1<<20
 		env := storagetest.OpenWith(t, opts)

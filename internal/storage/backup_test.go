@@ -213,7 +213,7 @@ func (b *backupFixture) wantRestored(disk vfs.FS, records int) {
 // result.
 func (b *backupFixture) checkRestore(records int) {
 	b.t.Helper()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	must(b.t, b.assemble(disk, records))
 	b.wantRestored(disk, records)
 }

@@ -324,7 +324,7 @@ func BenchmarkRecover(b *testing.B) {
 			return nil
 		}))
 	}
-	crashed := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashTracking())
 	opts.FS, opts.ReadOnly = crashed, true
 	b.SetBytes(env.Stats().JournaledBytes)
 	for b.Loop() {

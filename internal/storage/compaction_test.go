@@ -131,7 +131,7 @@ func diskDigest(t *testing.T, disk *memfs.FS) uint64 {
 
 func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	fillFragmented(t, disk, 20_000, 1)
 	before := diskDigest(t, disk)
 	result, err := compact(smallBatchOptions(disk), treeParts())
@@ -161,7 +161,7 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 
 func TestCompaction_PreservesArbitraryEntries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		env, err := storage.Open(storagetest.Options(disk))
 		if err != nil {
 			t.Fatal(err)
@@ -245,7 +245,7 @@ func TestCompaction_MovesFilesOnlyWhileMarkerIsDurable(t *testing.T) {
 // Every structure of the source needs a storage.Part of the right kind. A part for a structure that
 // does not exist is allowed.
 func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	fillFragmented(t, disk, 10, 1)
 	_, err := compact(smallBatchOptions(disk), treeParts()[:1])
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "fixed" {
@@ -260,7 +260,7 @@ func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 }
 
 func TestCompaction_SealCanBeStopped(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	fillFragmented(t, disk, 2000, 1)
 	before := diskDigest(t, disk)
 	c, err := storage.BeginCompaction(smallBatchOptions(disk))
@@ -349,7 +349,7 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 // handle more data than a transaction may pin.
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	fillFragmented(t, disk, 20_000, 1)
 	want := diskDigest(t, disk)
 	opts := storagetest.Options(disk)
@@ -371,7 +371,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 func TestCompaction_PreservesEncryption(t *testing.T) {
 	const text = "a text that no file may hold as it is"
 	for _, algorithm := range algorithms {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		opts := encryptedOptions(disk, algorithm)
 		env, err := storage.Open(opts)
 		must(t, err)

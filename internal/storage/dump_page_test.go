@@ -60,7 +60,7 @@ func wantDumped(t *testing.T, pages []string, words ...string) int {
 func TestDumpPage_ShowsHeaders(t *testing.T) {
 	checkDump := func(opts func(disk *memfs.FS) storage.Options, wantSealField, wantDamageText string) {
 		t.Helper()
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		env, err := storage.Open(opts(disk))
 		must(t, err)
 		must(t, put(env, "large", strings.Repeat("x", 3*page.SizeBytes)))

@@ -19,7 +19,7 @@ import (
 // A transaction that began before a failure must not be confirmed after it.
 func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 		opts := storagetest.Options(disk)
 		opts.ManualFlush = false
 		env := storagetest.OpenWith(t, opts)
@@ -54,7 +54,7 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 func TestPrepareJournal_FailedDirectorySyncIsPermanent(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		synctest.Test(t, func(t *testing.T) {
-			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+			disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 			opts := storagetest.Options(disk)
 			opts.ManualFlush = false
 			env := storagetest.OpenWith(t, opts)
@@ -70,7 +70,7 @@ func TestPrepareJournal_FailedDirectorySyncIsPermanent(t *testing.T) {
 
 // A spare journal whose rename failed on a full disk remains available.
 func TestCommit_KeepsSpareJournalAfterFullDisk(t *testing.T) {
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	env := storagetest.Open(t, disk)
 	spares := env.Stats().Journals.Spares
 	disk.Fail(errorfs.Nth(0, vfs.ErrNoSpace, errorfs.Rename))
@@ -90,7 +90,7 @@ func TestCommit_KeepsSpareJournalAfterFullDisk(t *testing.T) {
 // A used journal that cannot be renamed on a full disk is retired by a later sync. Until then, the
 // environment still tracks the file, and commits continue to work.
 func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	env := storagetest.Open(t, disk)
 	for i := range 5 {
 		must(t, put(env, "key", strconv.Itoa(i)))
@@ -116,7 +116,7 @@ func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 // test accepts either outcome that guarantees this: Open fails because the directory is still
 // locked, or the reader's data is unchanged.
 func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
 	must(t, put(env, "key", "first"))
@@ -140,7 +140,7 @@ func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
 
 // Releasing a page version also wipes it if the environment is encrypted.
 func TestClose_ReleasesPageVersionsAfterLastReader(t *testing.T) {
-	env, err := storage.Open(storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+	env, err := storage.Open(storagetest.Options(memfs.New(memfs.WithoutCrashTracking())))
 	must(t, err)
 	must(t, put(env, "key", "first"))
 	reader, err := env.Read()
@@ -237,7 +237,7 @@ func TestOpen_IgnoresInvalidJournalWhenPagesAreNewer(t *testing.T) {
 // After a failure the disk is no longer trusted, so even pages that were verified before are
 // verified again.
 func TestFail_ReverifiesPages(t *testing.T) {
-	inner := memfs.New(memfs.WithoutCrashes())
+	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
 	opts := storagetest.Options(disk)
 	env := storagetest.OpenWith(t, opts)

@@ -115,7 +115,7 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	outcomes := map[string]int{}
 	for seed := range uint64(scripts) {
 		var digests []uint64
-		counting := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+		counting := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 		_, err := runScript(storagetest.Options(counting), seed, 30, storagetest.NewWorkload(seed), &digests)
 		must(t, err)
 		for n := 0; n < counting.OpCount(); n += step {
@@ -135,7 +135,7 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 // environment, and counts the outcome in outcomes. want holds the states of a run without failures.
 func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, outcomes map[string]int) {
 	t.Helper()
-	inner := memfs.New(memfs.WithoutCrashes())
+	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
 	disk.Fail(errorfs.Nth(n, cause))
 	w := storagetest.NewWorkload(seed)
@@ -284,7 +284,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 }
 
 func TestCommit_ResumesWhenSpaceIsFreed(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "before", "1"))
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<10)
@@ -311,7 +311,7 @@ func TestCommit_ResumesWhenSpaceIsFreed(t *testing.T) {
 // A sync frees journals for reuse, so a full disk blocks updates of existing data only until the
 // next sync.
 func TestCommit_RecyclesJournalsWhenDiskIsFull(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env := storagetest.Open(t, disk)
 	for range 3 { // Warm up, so that flushes have created all their files before the disk fills.
 		must(t, put(env, "key", "value"))
@@ -339,7 +339,7 @@ func TestCommit_RecyclesJournalsWhenDiskIsFull(t *testing.T) {
 // Committed pages always have space in the data file. A full disk therefore fails commits, but
 // never a flush.
 func TestFlush_NeedsNoFreeSpace(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	opts := storagetest.Options(disk)
 	opts.JournalBytesMin, opts.MaxUnflushedBytes = 64<<20, 512<<10
 	opts.JournalBytesMax = opts.JournalBytesMin

@@ -16,7 +16,7 @@ import (
 // may pin pinnedMax bytes and cache another cachedMax bytes.
 func newUnmappedEnv(t *testing.T, count int, pinnedMax, cachedMax int64) *storage.Env {
 	t.Helper()
-	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, pinnedMax, cachedMax
 	env := storagetest.OpenWith(t, opts)
 	for from := 0; from < count; from += 1000 {

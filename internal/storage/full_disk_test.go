@@ -89,7 +89,7 @@ func TestOpen_NeedsNoFreeSpace(t *testing.T) {
 // environment, so that the remaining 2 MiB are left for the data file. fill then inserts entries
 // until the disk is full, and returns their number.
 func TestCommit_DeletesOnAFullDisk(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	opts := storagetest.Options(disk)
 	opts.DeleteReserveBytesMax = 1 << 20
 	env := storagetest.OpenWith(t, opts)
@@ -180,7 +180,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 // ones.
 func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 	for _, kind := range []errorfs.Kind{errorfs.Open, errorfs.Rename, errorfs.SyncDir, errorfs.Allocate, errorfs.Map} {
-		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 		env := storagetest.Open(t, disk)
 		disk.Fail(errorfs.From(0, vfs.ErrExhausted, kind))
 		refused := 0

@@ -90,7 +90,7 @@ func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 	if testing.Short() {
 		commits = 3000
 	}
-	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
+	opts := hotSetOptions(memfs.New(memfs.WithoutCrashTracking()))
 	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 	for range commits {
 		h.commit(t, 3)
@@ -122,7 +122,7 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 	if testing.Short() {
 		commits = 1500
 	}
-	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
+	opts := hotSetOptions(memfs.New(memfs.WithoutCrashTracking()))
 	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 	for range 2 {
 		h.limit, h.peak = journalBytesLimit(opts), 0
@@ -163,7 +163,7 @@ func TestJournals_StayBoundedUnderLightSteadyLoad(t *testing.T) {
 		duration = 2 * time.Minute
 	}
 	synctest.Test(t, func(t *testing.T) {
-		opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
+		opts := hotSetOptions(memfs.New(memfs.WithoutCrashTracking()))
 		opts.FlushEvery, opts.SyncEvery, opts.Now = 0, 0, time.Now // 0 selects the default intervals
 		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 		for start := time.Now(); time.Since(start) < duration; {

@@ -220,7 +220,7 @@ func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 // its own.
 func TestExport_ConcurrentWithWriter(t *testing.T) {
 	for _, configure := range pageModes {
-		b := newBackupFixture(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
+		b := newBackupFixture(t, 7, memfs.New(memfs.WithoutCrashTracking()), func(o *storage.Options) {
 			configure(o)
 			o.ManualFlush, o.FlushAboveBytes, o.SyncAboveBytes = false, 16<<10, 64<<10
 		})

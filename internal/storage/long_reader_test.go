@@ -53,7 +53,7 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 // Several readers renew while pages are allocated, freed and flushed. Every snapshot that they see
 // must be consistent.
 func TestRenew_IsSafeWithConcurrentWriter(t *testing.T) {
-	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.ManualFlush = false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
 	opts.FlushEvery, opts.SyncEvery = time.Millisecond, 3*time.Millisecond
@@ -103,7 +103,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	}
 	usedPagesByReaders := map[int]uint64{}
 	for _, readers := range []int{0, 1, 5} {
-		env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
+		env := storagetest.Open(t, memfs.New(memfs.WithoutCrashTracking()))
 		random := rand.New(rand.NewPCG(7, 8))
 		write := func(n int) {
 			t.Helper()
@@ -152,7 +152,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 func TestOldReader_IsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
-		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+		opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 		opts.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		opts.ManualFlush, opts.Now, opts.MaxUnflushedBytes = false, time.Now, 1<<20
 		env := storagetest.OpenWith(t, opts)

@@ -37,7 +37,7 @@ func testFlushPacing(t *testing.T, batchMiB int, encryption func() *storage.Encr
 		synctest.Test(t, func(t *testing.T) {
 			opts := storagetest.InMemory()
 			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*batchMiB)<<20, encryption()
-			opts.FS = &storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, bytes int) error {
+			opts.FS = &storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashTracking()), Delay: func(name string, bytes int) error {
 				if name == dataFile && bytes > 512<<10 {
 					<-time.After(2 * time.Millisecond / time.Duration(batchMiB))
 				}

@@ -103,7 +103,7 @@ func TestRollback_DiscardsAllChanges(t *testing.T) {
 // A long-running reader blocks flushes but not writes, until page versions reach their memory
 // limit.
 func TestWrite_FailsWhenOldReaderExhaustsMemoryLimit(t *testing.T) {
-	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.MaxUnflushedBytes = 2 << 20
 	now := time.Unix(1_700_000_000, 0)
 	opts.Now = func() time.Time { now = now.Add(time.Second); return now }
@@ -135,7 +135,7 @@ func TestWrite_FailsWhenOldReaderExhaustsMemoryLimit(t *testing.T) {
 // and old readers run concurrently. The sum must be the same in every snapshot.
 func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	const accounts, initialBalance, transfersMin, transfersMax = 400, 1000, 1500, 200_000
-	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.ManualFlush = false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
 	opts.FlushEvery, opts.SyncEvery = time.Millisecond, 3*time.Millisecond
@@ -221,7 +221,7 @@ func sumAccounts(tx storage.Tx) (total uint64) {
 // The writer caches which parts of the file have no free pages (freespace.Hints). A rollback must
 // discard these hints, because the pages that the transaction allocated are free again.
 func TestRollback_RestoresFreePages(t *testing.T) {
-	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
+	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashTracking()))
 	errRollback := errors.New("refused")
 	change := func(valueBytes int, result error) error {
 		return env.Update(func(tx *storage.WriteTx) error {

@@ -32,7 +32,7 @@ func wantSums(t *testing.T, disk *memfs.FS, r storage.Report) {
 
 func TestReport_TotalsMatchFileSizes(t *testing.T) {
 	for seed := range uint64(4) {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		env := storagetest.Open(t, disk)
 		w := storagetest.NewWorkload(seed)
 		random := rand.New(rand.NewPCG(seed, 6))
@@ -70,7 +70,7 @@ func TestReport_TotalsMatchFileSizes(t *testing.T) {
 //     used, and one overflow run. The deleted row leaves 500 dead bytes.
 //   - The structure with the empty name is the catalog, which lists the other three.
 func TestReport_DetailsMatchPageLayout(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env := storagetest.Open(t, disk)
 	must(t, env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("tree")
@@ -141,7 +141,7 @@ func TestReport_DetailsMatchPageLayout(t *testing.T) {
 }
 
 func TestReport_CanBeStopped(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	fillFragmented(t, disk, 1000, 1)
 	env := storagetest.Open(t, disk)
 	errStop, calls := errors.New("enough"), 0

@@ -33,7 +33,7 @@ func runOnSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logBuffer{}}
-		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: d.wait})
+		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashTracking()), Delay: d.wait})
 		opts.Now, opts.ManualFlush, opts.FlushEvery, opts.SyncEvery = time.Now, false, 24*time.Hour, 24*time.Hour
 		opts.Logger = slog.New(slog.NewTextHandler(d.log, nil))
 		d.env = storagetest.OpenWith(t, opts)
@@ -281,7 +281,7 @@ func TestSlowDisk_IsReportedDuringOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logBuffer{}}
 		d.delayFiles("making.new", false, 10*time.Second, nil)
-		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: d.wait})
+		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashTracking()), Delay: d.wait})
 		opts.Now, opts.ManualFlush = time.Now, false
 		opts.Logger = slog.New(slog.NewTextHandler(d.log, nil))
 		opened := d.startBlocked(func() error {

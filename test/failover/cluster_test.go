@@ -98,7 +98,7 @@ func (c *testCluster) start(host string) *server.Server {
 	port, log := c.network.Join(host), slog.New(slog.DiscardHandler)
 	n := c.nodes[host]
 	if n == nil {
-		n = &testNode{disk: memfs.New(memfs.WithoutCrashes())}
+		n = &testNode{disk: memfs.New(memfs.WithoutCrashTracking())}
 		n.faultyFS, c.nodes[host] = errorfs.New(n.disk), n
 	}
 	n.starts++

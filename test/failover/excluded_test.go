@@ -95,7 +95,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 // copyDisk returns a copy of the disk of a stopped node.
 func copyDisk(t *testing.T, src *memfs.FS) *memfs.FS {
 	t.Helper()
-	dst := memfs.New(memfs.WithoutCrashes())
+	dst := memfs.New(memfs.WithoutCrashTracking())
 	for _, name := range src.Files() {
 		content, err := vfs.ReadFile(src, name)
 		must(t, err)

@@ -108,7 +108,7 @@ func TestDrain_MovesReplicas(t *testing.T) {
 func (c *testCluster) rebuild(host string) (join func() error) {
 	n := c.nodes[host]
 	n.stop()
-	n.disk = memfs.New(memfs.WithoutCrashes())
+	n.disk = memfs.New(memfs.WithoutCrashTracking())
 	n.faultyFS = errorfs.New(n.disk)
 	c.start(host)
 	return func() error {

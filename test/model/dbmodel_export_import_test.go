@@ -42,7 +42,7 @@ func (h *harness) migrate() {
 	h.actionLog = append(h.actionLog, "migrate")
 	old := h.db
 	h.migrations++
-	h.options.FS, h.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", h.migrations)
+	h.options.FS, h.options.DatabaseID = memfs.New(memfs.WithoutCrashTracking()), fmt.Sprintf("%022d", h.migrations)
 	if h.options.Encryption != nil {
 		h.options.Encryption = nil
 	} else {

@@ -57,7 +57,7 @@ func modelOptions(fsys vfs.FS) database.Options {
 
 // drawOptions draws settings that must not affect any result.
 func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compression docstore.CompressionPolicy) {
-	o = modelOptions(memfs.New(memfs.WithoutCrashes()))
+	o = modelOptions(memfs.New(memfs.WithoutCrashTracking()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
 	o.Storage.NoMapping = source.IntN(3) == 0
 	o.Storage.JournalBytesMax = int64(pick(source, 16<<10, 64<<10, 1<<20))
@@ -325,7 +325,7 @@ func TestDatabase_ReplayReproducesRecordedHistory(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	for seed := range uint64(12) {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 9))), model: newDBModel(), options: smallOptions(disk)}
 		h.options.Scripts, h.gen.forReplay = engine, true
 		h.open()
@@ -335,7 +335,7 @@ func TestDatabase_ReplayReproducesRecordedHistory(t *testing.T) {
 		}
 		must(t, h.db.StopRecording())
 		must(t, h.db.Close())
-		replayed := &harness{t: t, gen: newGenerator(nil), options: smallOptions(memfs.New(memfs.WithoutCrashes())), model: newDBModel()}
+		replayed := &harness{t: t, gen: newGenerator(nil), options: smallOptions(memfs.New(memfs.WithoutCrashTracking())), model: newDBModel()}
 		replayed.open()
 		_, err := replayed.db.Replay(t.Context(), bytes.NewReader(readRecording(t, disk)))
 		if err != nil {

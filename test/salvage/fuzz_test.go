@@ -17,7 +17,7 @@ import (
 // with the given contents, and expects no error.
 func salvageBytes(t *testing.T, data, header, journalFile []byte) salvageResult {
 	t.Helper()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	must(t, disk.MkdirAll(journalDir))
 	for name, b := range map[string][]byte{
 		salvagetest.DataFile: data, headerOne: header, journalDir + "/0000000000000000001.journal": journalFile,

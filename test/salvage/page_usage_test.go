@@ -44,7 +44,7 @@ func newPageChange(run []byte) journalChange {
 // stored, and a journal with the given changes. There are no header files.
 func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageResult {
 	t.Helper()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	must(t, disk.MkdirAll(journalDir))
 	data := make([]byte, 64*page.SizeBytes)
 	for _, run := range stored {

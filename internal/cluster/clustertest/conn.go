@@ -237,7 +237,7 @@ func (s *stream) read(b []byte) (int, error) {
 	for {
 		wakeAt := s.deadlines[0]
 		switch {
-		case s.endErr != nil && (s.endErr != io.EOF || len(s.packets) == 0): //nolint:errorlint // this function sets the error, unwrapped
+		case s.endErr != nil && (s.endErr != io.EOF || len(s.packets) == 0): //nolint:errorlint // endErr holds io.EOF unwrapped
 			return 0, s.endErr
 		case s.deadlineExceeded(true):
 			return 0, os.ErrDeadlineExceeded

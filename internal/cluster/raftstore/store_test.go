@@ -109,7 +109,7 @@ func (m *modelTest) bounds() (first, last uint64) {
 // action with the empty name, which compares the two, after each of the other actions.
 func TestStore_MatchesMemoryStorage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &modelTest{fs: memfs.New(memfs.WithoutCrashes()), model: raft.NewMemoryStorage(), term: 1}
+		m := &modelTest{fs: memfs.New(memfs.WithoutCrashTracking()), model: raft.NewMemoryStorage(), term: 1}
 		m.reopen(t)
 		defer func() { _ = m.env.Close() }()
 		t.Repeat(map[string]func(*rapid.T){
@@ -359,7 +359,7 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 	}
 	wantCorrupt := func(name string, damage func(*storage.WriteTx) error) {
 		t.Helper()
-		s, env := openStore(t, memfs.New(memfs.WithoutCrashes()))
+		s, env := openStore(t, memfs.New(memfs.WithoutCrashTracking()))
 		err := s.Save(raftstore.Batch{
 			Snapshot: snapshot(4, 1, "x", 1), HardState: hardState(2, 1, 5),
 			Entries: []*raftpb.Entry{entry(5, 2, "a"), entry(6, 2, "b"), entry(7, 2, "c")},
@@ -402,7 +402,7 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 }
 
 func TestStore_RaisesTheCommitIndex(t *testing.T) {
-	fs := memfs.New(memfs.WithoutCrashes())
+	fs := memfs.New(memfs.WithoutCrashTracking())
 	s, env := openStore(t, fs)
 	if err := s.Save(raftstore.Batch{HardState: hardState(2, 3, 1), Entries: []*raftpb.Entry{entry(1, 2, "a"), entry(2, 2, "b")}}); err != nil {
 		t.Fatal(err)
@@ -428,7 +428,7 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 // limit on bytes, and the expected index. The log is empty for the first check, and then has 10
 // entries of 10 bytes each.
 func TestStore_IndexBeforeTail(t *testing.T) {
-	s, _ := openStore(t, memfs.New(memfs.WithoutCrashes()))
+	s, _ := openStore(t, memfs.New(memfs.WithoutCrashTracking()))
 	wantIndex := func(entries int, bytes, want uint64) {
 		t.Helper()
 		if got, err := s.IndexBeforeTail(entries, bytes); got != want || err != nil {

@@ -30,7 +30,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	now := func() time.Time { return time.Unix(1_700_000_000, 0).UTC() }
-	env, err := storage.Open(storage.Options{FS: memfs.New(memfs.WithoutCrashes()), Dir: "db", Now: now, Rand: rand.New(rand.NewPCG(1, 2))})
+	env, err := storage.Open(storage.Options{FS: memfs.New(memfs.WithoutCrashTracking()), Dir: "db", Now: now, Rand: rand.New(rand.NewPCG(1, 2))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func parseVector(t rapid.TB, text string) changevector.Vector {
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
+		m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
 		m.open(t)
 		defer func() { _ = m.env.Close() }()
 		body, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users","@expires":"2030-01-01","@flags":"x"}}`))
@@ -177,7 +177,7 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 // conflicting version from another replica, and the put of the third resolves the conflict.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
-		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+		m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 		m.open(t)
 		if disabled {
 			m.store.SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
@@ -226,7 +226,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 // A document in conflict keeps its extension lists when the local version, which had the counter,
 // is superseded by another conflicting version.
 func TestAddConflict_KeepsExtensionLists(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: true}
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: true}
 	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {
@@ -267,7 +267,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 // round, "" is a deleted version. Only the versions at indexes 1, 3 and 4 are written: the first
 // delete finds no document, and the others are repeats.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 	m.open(t)
 	version := func(text string) docstore.Version {
 		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: m.now}, Deleted: text == ""}
@@ -320,7 +320,7 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 // those deletes spell the ID in another casing, so the IDs in the result show which version was
 // chosen.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {

@@ -20,7 +20,7 @@ func TestConsumers_DetectsCorruption(t *testing.T) {
 		"short": {recordAt(0)[:5], false}, "newer version": {append([]byte{2}, recordAt(0)[1:]...), false},
 		"beyond the last etag": {recordAt(7), true}, "negative": {recordAt(1 << 63), true},
 	} {
-		env, store := openEnv(t, memfs.New(memfs.WithoutCrashes())), newStore(t)
+		env, store := openEnv(t, memfs.New(memfs.WithoutCrashTracking())), newStore(t)
 		must(t, env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("consumers")
 			must(t, err)

@@ -266,7 +266,7 @@ func TestCounters_MatchModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &counterModel{
-			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),
+			disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),
 			documents: map[string]map[string]int64{}, revisions: map[string][]map[string]int64{},
 		}
 		m.open(t)

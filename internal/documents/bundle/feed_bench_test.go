@@ -33,7 +33,7 @@ func BenchmarkFeed(b *testing.B) {
 		{"kinds=all/others=mixed", 0, true, bundle.AllKinds},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			env, store := openEnv(b, memfs.New(memfs.WithoutCrashes())), newStore(b)
+			env, store := openEnv(b, memfs.New(memfs.WithoutCrashTracking())), newStore(b)
 			store.SetRevisionPolicies(nil)
 			defer func() { must(b, env.Close()) }()
 			data, err := jsondoc.Parse([]byte(`{"Name":"Ada","@metadata":{"@collection":"Users"}}`))

@@ -215,7 +215,7 @@ func eachEtag[T any](add func(bundle.Kind, int64, error), kind bundle.Kind, rows
 func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 	seenKinds := map[bundle.Kind]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
+		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashTracking())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
 			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach or detach": f.attachOrDetach,

@@ -47,7 +47,7 @@ func newReplica(t testing.TB, tag, id string) *replica {
 func newReplicaWithClock(t testing.TB, tag, id string, now func() time.Time) *replica {
 	t.Helper()
 	env, err := storage.Open(storage.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
+		FS: memfs.New(memfs.WithoutCrashTracking()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
 		Now: func() time.Time { return time.Unix(1e9, 0) },
 	})
 	if err != nil {

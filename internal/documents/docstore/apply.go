@@ -88,7 +88,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 		w.merge(in, &decision)
 	}
 	if w.conflicted && !w.store.conflictPolicy.Load().Disabled {
-		w.restore.HasRevisions = true // makes finishApply enforce retention on the saved versions
+		w.importOptions.HasRevisions = true // makes finishApply enforce retention on the saved versions
 	}
 	if decision.remoteWins {
 		w.applyRemote(in)
@@ -355,7 +355,7 @@ func (w *write) saveLoser(
 	if w.err != nil {
 		return
 	}
-	w.restore.HasRevisions = true
+	w.importOptions.HasRevisions = true
 	if w.isSavedOrRemoved([]byte(vector), ticks) {
 		return
 	}
@@ -372,7 +372,7 @@ func (w *write) saveLoser(
 // updateHasRevisions sets the HasRevisions flag if the document has revisions: either losers saved
 // here, or revisions that arrived before the document.
 func (w *write) updateHasRevisions() {
-	if w.restore.HasRevisions {
+	if w.importOptions.HasRevisions {
 		w.newFlags |= HasRevisions
 	}
 	if w.err != nil || w.newFlags&HasRevisions != 0 {
@@ -479,7 +479,7 @@ func (w *write) stampApplied() {
 
 // finishApply completes the write and records its change event.
 func (w *write) finishApply(deleted bool) error {
-	if w.restore.HasRevisions {
+	if w.importOptions.HasRevisions {
 		w.purgeAfterMerge()
 	}
 	w.putState()

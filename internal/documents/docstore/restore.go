@@ -33,7 +33,7 @@ type RestoreOptions struct {
 }
 
 func (w *write) applyRestoreOptions(r RestoreOptions) {
-	w.restore = r
+	w.importOptions = r
 	if w.err == nil && r.SetAttachments {
 		w.extensions.Attachments = r.Attachments
 		w.newFlags = w.newFlags&^HasAttachments | w.extensions.Flags()&HasAttachments
@@ -55,7 +55,7 @@ func (w *write) restoredAt() (time.Time, bool) {
 	if w.store.restoring && w.exists && w.verb == verbUpdateExtensions {
 		return ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
 	}
-	return w.restore.At, !w.restore.At.IsZero()
+	return w.importOptions.At, !w.importOptions.At.IsZero()
 }
 
 // IsStored reports whether Put(tx, in) would change nothing: the document exists, was last modified
@@ -110,8 +110,8 @@ type RestoredRevision struct {
 	Verbatim bool
 }
 
-// verbRestore identifies a write by RestoreRevision.
-const verbRestore = "RestoreRevision"
+// verbRestoreRevision identifies a write by RestoreRevision.
+const verbRestoreRevision = "RestoreRevision"
 
 // RestoreRevision stores a revision after the document's existing ones, unless it is already
 // stored. If an imported revision matches the document's current version, it gets the document's
@@ -123,7 +123,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 		err := s.putRevisionVerbatim(tx, &in)
 		return err == nil, err
 	}
-	w := s.startWrite(tx, verbRestore, Any())
+	w := s.startWrite(tx, verbRestoreRevision, Any())
 	w.parseInput(Put{ID: in.ID, Data: in.Data})
 	w.checkRestored(in)
 	w.setID(in.ID)

@@ -10,15 +10,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// This file has the steps of a write that create revisions. They run after the steps that write the
-// document, so a document's revision has the next etag.
+// This file has the steps of a write that concern revisions. Those that plan run before the document
+// is written. Those that store a revision run after it, so the revision has the next etag.
 
 // markIndexOutput flags a document that an index has written. Such a document gets no revisions,
 // because the index can produce it again from its sources.
 func (w *write) markIndexOutput(isOutput bool) {
 	if isOutput {
 		w.newFlags |= Artificial | FromIndex
-		w.restore.SkipRevision = true
+		w.importOptions.SkipRevision = true
 	}
 }
 
@@ -31,23 +31,23 @@ func (w *write) planRevision() {
 			w.newFlags |= HasRevisions
 		}
 	}
-	if w.err != nil || w.restore.SkipRevision || w.store.restoring && w.verb == verbUpdateExtensions {
+	if w.err != nil || w.importOptions.SkipRevision || w.store.restoring && w.verb == verbUpdateExtensions {
 		return
 	}
 	policy := w.store.revisionPolicy(w.collectionKey)
 	w.savesPrevious = policy.keepsAny()
-	if !w.restore.HasRevisions {
+	if !w.importOptions.HasRevisions {
 		w.policy = policy
 	}
-	if w.restore.HasRevisions || policy != nil || w.hasEarlierRevisions() {
+	if w.importOptions.HasRevisions || policy != nil || w.inheritsRevisionsFlag() {
 		w.newFlags |= HasRevisions
 	}
 }
 
-// hasEarlierRevisions reports whether a recreated document gets the HasRevisions flag for revisions
-// from before its delete. It does so only if the replica has peers, because the document would then
-// get the flag anyway as soon as one of those revisions was replicated again.
-func (w *write) hasEarlierRevisions() bool {
+// inheritsRevisionsFlag reports whether a recreated document gets the HasRevisions flag for revisions
+// from before its delete. With peers it does, because replicating one of those revisions would set
+// the flag later. Without peers it does not.
+func (w *write) inheritsRevisionsFlag() bool {
 	if w.exists || w.err != nil || !w.store.hasPeers() {
 		return false
 	}
@@ -138,7 +138,7 @@ func (w *write) addRevision(r revision) {
 		return
 	}
 	w.revisionKey = append(append(w.revisionKey[:0], w.key...), 0)
-	if w.verb != verbRestore && !bytes.Equal(r.vector, w.vector) {
+	if w.verb != verbRestoreRevision && !bytes.Equal(r.vector, w.vector) {
 		r.flags |= docrow.Late
 	}
 	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.BeginsCommand|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)

@@ -90,7 +90,7 @@ func (s *Store) startVerbatim(tx *storage.WriteTx, d *Document) *write {
 // putRevisionVerbatim stores a revision exactly as a backup has it, after the document's existing
 // revisions.
 func (s *Store) putRevisionVerbatim(tx *storage.WriteTx, in *RestoredRevision) error {
-	w := s.startWrite(tx, verbRestore, Any())
+	w := s.startWrite(tx, verbRestoreRevision, Any())
 	w.parseInput(Put{ID: in.ID, Data: in.Data})
 	w.checkRestored(*in)
 	w.setID(in.ID)

@@ -12,13 +12,13 @@ import (
 // write holds the state of one write in progress. Its buffers are reused, so later writes allocate
 // little. It copies all that it reads from pages, which the first change to tx invalidates.
 type write struct {
-	store     *Store
-	tx        *storage.WriteTx
-	verb      string
-	expected  Expected
-	clusterTx ClusterTx      // zero for an ordinary write
-	restore   RestoreOptions // options of an import; other writes also set its HasRevisions or SkipRevision
-	err       error          // the first error; all later steps do nothing
+	store         *Store
+	tx            *storage.WriteTx
+	verb          string
+	expected      Expected
+	clusterTx     ClusterTx      // zero for an ordinary write
+	importOptions RestoreOptions // options of an import; other writes also set its HasRevisions or SkipRevision
+	err           error          // the first error; all later steps do nothing
 
 	id    string // as given, generated, or already stored
 	input inputDocument
@@ -159,7 +159,7 @@ func (w *write) finish() error {
 func (w *write) reset() {
 	w.truncate()
 	w.recordsRemovals, w.removalScope = false, nil
-	w.hadRevisions, w.policy, w.oldDictionary, w.restore = false, nil, 0, RestoreOptions{}
+	w.hadRevisions, w.policy, w.oldDictionary, w.importOptions = false, nil, 0, RestoreOptions{}
 	w.savesPrevious, w.previousSnapshot = false, nil
 	w.automatic, w.wasIndexOutput = false, false
 	w.origin, w.oldOrigin = Origin{}, Origin{}

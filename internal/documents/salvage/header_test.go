@@ -20,7 +20,7 @@ func writeHeaders(tb testing.TB) (first, second []byte, lastTx uint64) {
 			tb.Fatal(err)
 		}
 	}
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env := storagetest.Open(tb, disk)
 	tx, err := env.Write()
 	must(err)

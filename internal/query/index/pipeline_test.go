@@ -15,7 +15,7 @@ import (
 // fields keep appearing in late chunks. One order in four has N = 1, and the second round shifts
 // which ones do.
 func TestBatch_WritesChunksWhileMapping(t *testing.T) {
-	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
+	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashTracking()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
 	t.Cleanup(db.close)
 	put := func(shift int) {
 		orders := map[string]string{}

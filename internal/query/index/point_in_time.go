@@ -24,7 +24,7 @@ func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, erro
 	s.mu.Lock()
 	o := s.storageOptions("aside")
 	s.mu.Unlock()
-	o.FS, o.ManualFlush = memfs.New(memfs.WithoutCrashes()), true
+	o.FS, o.ManualFlush = memfs.New(memfs.WithoutCrashTracking()), true
 	return x, s.openEnvironment(x, sp, o)
 }
 

@@ -111,10 +111,10 @@ func spanMember(v value, name string) (value, bool) {
 	return value{}, false
 }
 
-// timeMember returns a member of a time span or a time of day. The two cannot be distinguished in
+// spanOrTimeOfDayMember returns a member of a time span or a time of day. The two cannot be distinguished in
 // strings, but that does no harm: the only member that they share, Ticks, has the same meaning for
 // both.
-func timeMember(v value, name string) (value, bool) {
+func spanOrTimeOfDayMember(v value, name string) (value, bool) {
 	if m, ok := spanMember(v, name); ok {
 		return m, true
 	}

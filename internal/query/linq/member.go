@@ -38,12 +38,12 @@ func member(v value, m memberName) value {
 		if d, isDate := parseDate(v.text); isDate {
 			found, ok = dateMember(d, m.lower)
 		} else if s, isSpan := toTimeSpan(v); isSpan {
-			found, ok = timeMember(s, m.lower)
+			found, ok = spanOrTimeOfDayMember(s, m.lower)
 		}
 	case date, dateOnly:
 		found, ok = dateMember(v, m.lower)
 	case timeOnly, timeSpan:
-		found, ok = timeMember(v, m.lower)
+		found, ok = spanOrTimeOfDayMember(v, m.lower)
 	case decimal:
 		// An integer has the members of a time span, because a map stores a computed time span as
 		// ticks, and a reduce sees only that number.
@@ -86,7 +86,7 @@ func (r *run) member(v value, m memberName) value {
 	found := member(v, m)
 	if v.kind == object && (m.name == "Keys" || m.name == "Values") {
 		r.steps += found.len()
-		r.step(0)
+		r.step(0) // checks the step limit; 0 is the source offset for its error
 	}
 	return found
 }

@@ -175,13 +175,13 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
 	err = h.withField(ctx, h.source, path, func(c Collection, field *fieldState) error {
 		limit, readBefore := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
-		if field.pausedPeriod == h.period {
+		if field.limitReachedInPeriod == h.period {
 			limit = 0
 		}
 		result, err := field.resume(ctx, c, path, limit)
 		h.scanBudget -= field.documentsRead - readBefore
 		if result == unknown {
-			field.pausedPeriod = h.period
+			field.limitReachedInPeriod = h.period
 		}
 		if err != nil || result == present || result == unknown && (indexed || !field.probed) {
 			return err

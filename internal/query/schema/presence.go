@@ -40,8 +40,8 @@ type fieldKey struct{ collection, path string }
 type fieldState struct {
 	sem chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
 	scan
-	pausedPeriod int64 // the last period (see cachedHints) in which a scan for a hint reached its limit
-	suggestion   suggestion
+	limitReachedInPeriod int64 // the last period (see cachedHints) in which a scan for a hint reached its limit
+	suggestion           suggestion
 }
 
 // scan is a resumable search for a document that has a field. Every write gives its document a new,

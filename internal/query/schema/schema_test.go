@@ -29,7 +29,7 @@ var thingsSource = schema.Source{Collection: "Things"}
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newFixtureWithOptions(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+	return newFixtureWithOptions(t, storagetest.Options(memfs.New(memfs.WithoutCrashTracking())))
 }
 
 func newFixtureWithOptions(t *testing.T, o storage.Options) *fixture {
@@ -157,7 +157,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 // A scan or a sample can read more pages than one transaction may hold. Without memory mapping,
 // pages are read into memory and count toward that limit, as they do in encrypted databases.
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
-	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	o := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	o.NoMapping, o.TxPageBytesMax = true, 2<<20
 	fx := newFixtureWithOptions(t, o)
 	for batch := range 8 {

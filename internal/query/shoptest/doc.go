@@ -3,7 +3,7 @@
 //
 // Start at Shop (shop.go), which holds orders and companies as decoded JSON; drawOrder describes
 // their fields. Shop.DrawQuery draws a query together with its expected results. There are queries
-// for documents and projections (documents.go), groups (groups.go), facets (facets.go), spatial
+// for documents and projections (document_queries.go), groups (groups.go), facets (facets.go), spatial
 // queries (spatial.go), and queries on a randomly drawn static index (definition.go). They share
 // the code for conditions, orderings and paging (clauses.go). Query.Check compares a database's
 // results with the expected ones (want.go).

@@ -239,8 +239,8 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		}
 		_, err := h.client().Obtain(ctx, h)
 		if cancel(); stoppedAt == "" {
-			if t.Logf("stopped at %d steps", run); err != nil || run < 30 {
-				t.Fatal(err)
+			if err != nil || run < 30 {
+				t.Fatalf("uninterrupted run: error = %v after %d interrupted steps, want no error and at least 30", err, run)
 			}
 			return
 		}

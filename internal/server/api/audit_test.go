@@ -27,7 +27,7 @@ func lastAuditEntries(n *apitest.Node, limit int) []audit.Entry {
 // and must create no file for them.
 func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	n := apitest.StartOn(t, disk)
 	n.Server.Audit(audit.Entry{Action: "join"})
 	n.Want(http.StatusNotImplemented, "GET", "/admin/audit", "").WantError(t, "NotSupportedException", "Security.AuditLog.FolderPath")
@@ -42,7 +42,7 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	t.Parallel()
 	var n *apitest.Node
 	var during audit.Entry
-	n = apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
+	n = apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), func(o api.Options) *api.Handler {
 		o.Stop = func() { during = lastAuditEntries(n, 1)[0]; panic("test panic") }
 		return api.New(o)
 	}, "--Security.AuditLog.FolderPath=elsewhere")
@@ -62,7 +62,7 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 // operator's DELETE, whose entry is written once there is space again.
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	faulty := errorfs.New(disk)
 	n := apitest.StartWith(t, faulty, api.New, "--Security.AuditLog.FolderPath=audit")
 	faulty.Fail(func(op errorfs.Op) error {

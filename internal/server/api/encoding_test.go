@@ -89,7 +89,7 @@ func TestBodies_RejectsDecompressionBomb(t *testing.T) {
 		t.Fatal(err)
 	}
 	machine := memory.Detect(os.DirFS("/")).WithLimit(cfg.Memory.LimitBytes)
-	n := apitest.StartWithOptions(t, api.New, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
+	n := apitest.StartWithOptions(t, api.New, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Machine: &machine})
 	bomb := compress(t, "gzip", `{"x":"`+strings.Repeat("x", 40<<20)+`"}`)
 	n.Want(http.StatusRequestEntityTooLarge, "PUT", apitest.DocsPath+"?id=a", bomb, "Content-Encoding", "gzip").WantError(t, "BadRequestException", "Memory.LimitInMb")
 }

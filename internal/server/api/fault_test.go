@@ -15,7 +15,7 @@ import (
 
 func TestFault_FailedJournalRejectsWritesButServesReads(t *testing.T) {
 	t.Parallel()
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	n := apitest.StartOn(t, disk)
 	n.CloseMayFail = true
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"DatabaseName":"db2"}`)
@@ -54,7 +54,7 @@ func TestFault_FailedJournalRejectsWritesButServesReads(t *testing.T) {
 // checks for space again, so the test advances the clock.
 func TestFault_FullDiskRejectsWritesUntilSpaceIsFreed(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	n := apitest.StartOn(t, disk)
 	body := `{"s":"` + incompressibleText(100_000) + `"}`
 	stored := 0

@@ -20,7 +20,7 @@ import (
 // such a page would send them: a write, and a WebSocket handshake.
 func TestHosts_RejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example",
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--PublicServerUrl=http://public.example",
 		"--Security.AllowedHosts=proxy.example; Other.Example.")
 	hostname, err := os.Hostname()
 	if err != nil {
@@ -55,7 +55,7 @@ func TestHosts_RejectsUnknownHosts(t *testing.T) {
 
 func TestHosts_StarAllowsAll(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--Security.AllowedHosts=*")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--Security.AllowedHosts=*")
 	c := n.Dial(t)
 	c.Send("GET /databases HTTP/1.1\r\nHost: any.example\r\n\r\n")
 	c.Want(http.StatusOK, "GET")

@@ -39,7 +39,7 @@ import (
 //     package httptest gives to requests.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	n := apitest.StartWith(t, disk, func(o api.Options) *api.Handler {
 		return apitest.NewWithFeedTiming(o, time.Nanosecond, time.Minute, time.Minute)
 	},

@@ -157,7 +157,7 @@ func TestLog_SanitizesArbitraryText(t *testing.T) {
 // Maintain and Verify run while four goroutines record entries. The test also checks that the
 // directory lock keeps a second Log from writing to the same chain.
 func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
-	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 	var writers sync.WaitGroup
 	for range 4 {
 		writers.Go(func() { fx.recordEntries(50) })
@@ -235,7 +235,7 @@ func TestLog_LosesNothingToOneFailedDiskOperation(t *testing.T) {
 // Once other entries have filled the rest, only a critical action may begin. When the disk
 // recovers, the backlog is written and the dropped refusals are reported as lost.
 func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
-	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	fx := newFixture(t, disk)
 	fx.recordEntries(1)
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.WriteAt))
@@ -267,7 +267,7 @@ func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 // than the 30 days that the fixture keeps. A file's name starts with the number of its first entry:
 // "001-" identifies the first file, and "003-" the second.
 func TestRetention_KeepsTheChainValid(t *testing.T) {
-	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 	for range 3 {
 		fx.recordEntries(2)
 		fx.maintain()
@@ -304,7 +304,7 @@ func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 	// sources.
 	checkFlood := func(name string, from func(i int) string, entriesMax int) {
 		t.Helper()
-		fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+		fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 		const sent = 24 * 60 * 20
 		for i := range sent {
 			fx.Record(audit.Entry{From: from(i), Action: fmt.Sprint("GET /", i), Outcome: audit.Refused})

@@ -17,7 +17,7 @@ import (
 // the given caller.
 func threeDayLog(t testing.TB, caller string) *fixture {
 	t.Helper()
-	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 	for i := range 3 {
 		if i > 0 {
 			fx.now = fx.now.Add(day)
@@ -113,7 +113,7 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 }
 
 func TestVerify_FindsEveryChangedByte(t *testing.T) {
-	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 	fx.recordEntries(3)
 	fx.maintain()
 	name := fx.files()[0]
@@ -156,7 +156,7 @@ func FuzzOpen(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+		fx := newFixture(t, memfs.New(memfs.WithoutCrashTracking()))
 		fx.must(vfs.WriteFileDurable(fx.disk, "audit/000000000004-2030-01-02.ndjson", data))
 		fx.reopen()
 		fx.Record(audit.Entry{Action: "after the damage", Outcome: audit.Succeeded})

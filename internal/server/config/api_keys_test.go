@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// Each case gives the expected state of the node's http address, and then the settings.
+// Each case gives the expected result (the node's http address is open, it needs an API key, or the
+// settings are rejected), and then the settings.
 // loopbackHTTP and wildcardHTTP describe a secured node that also has an http address.
 func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 	const (
@@ -22,21 +23,21 @@ func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 		}
 		got := map[bool]string{true: "is open", false: "needs a key"}[c.PlainHTTPIsOpen()]
 		if err != nil {
-			got = "refused: " + err.Error()
+			got = "settings rejected: " + err.Error()
 		}
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("http address with settings %v: got %s, want %s", settings, got, want)
 		}
 	}
 	check("is open")
-	check("refused", allowKeys)
-	check("refused", allowKeys, "--ServerUrl=http://0.0.0.0:2")
-	check("refused", loopbackHTTP)
-	check("refused", loopbackHTTP, unsecuredAccess+"None")
+	check("settings rejected", allowKeys)
+	check("settings rejected", allowKeys, "--ServerUrl=http://0.0.0.0:2")
+	check("settings rejected", loopbackHTTP)
+	check("settings rejected", loopbackHTTP, unsecuredAccess+"None")
 	check("is open", loopbackHTTP, unsecuredAccess+"Local")
 	check("is open", loopbackHTTP, allowKeys, unsecuredAccess+"Local")
 	check("needs a key", loopbackHTTP, allowKeys)
 	check("needs a key", wildcardHTTP, allowKeys)
 	check("needs a key", wildcardHTTP, allowKeys, unsecuredAccess+"None")
-	check("refused", wildcardHTTP, allowKeys, unsecuredAccess+"Local")
+	check("settings rejected", wildcardHTTP, allowKeys, unsecuredAccess+"Local")
 }

@@ -49,7 +49,7 @@ func listNumbers(l *Log, q Query) (list []uint64) {
 // a text that must be truncated.
 func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := memfs.New(memfs.WithoutCrashes())
+		disk := memfs.New(memfs.WithoutCrashTracking())
 		for _, n := range []int{1, EventsMax - 3, 5, 2*EventsMax + 7} {
 			l := openLog(t, disk)
 			addEvents(l, n)
@@ -194,7 +194,7 @@ func TestLog_ListFilters(t *testing.T) {
 // repeatCountersMax+1 for the burst.
 func TestLog_CoalescesRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := openLog(t, memfs.New(memfs.WithoutCrashes()))
+		l := openLog(t, memfs.New(memfs.WithoutCrashTracking()))
 		const minutes = 24 * 60
 		for i := range minutes {
 			l.AddRepeated(Event{Kind: "Refusal", Text: "always the same"})

@@ -18,7 +18,7 @@ func BenchmarkCompress(b *testing.B) {
 			name = "value=order/dictionary=trained"
 		}
 		b.Run(name, func(b *testing.B) {
-			s := openStore(b, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 512})
+			s := openStore(b, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 512})
 			defer s.close(b)
 			orders := compressiontest.NewOrders(1)
 			if trained {
@@ -55,7 +55,7 @@ func BenchmarkCompress(b *testing.B) {
 // BenchmarkDecompress measures the cost of a read, excluding the lookup of the value in its tree.
 // It fetches the stored values beforehand, under the keys that testStore.putMany gave them.
 func BenchmarkDecompress(b *testing.B) {
-	s := openStore(b, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 512})
+	s := openStore(b, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 512})
 	defer s.close(b)
 	orders := compressiontest.NewOrders(1)
 	s.putMany(b, "Orders", "old", orders, 600)

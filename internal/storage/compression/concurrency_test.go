@@ -25,7 +25,7 @@ import (
 // registered. No goroutine may outlive Close.
 func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env, err := storage.Open(storagetest.Options(disk))
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestSession_UsesDictionaryOfPendingCommit(t *testing.T) {
 // registration of the dictionary that the first one added and the second one used. A later
 // transaction must register that dictionary again.
 func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	s := openStore(t, disk, compression.Options{})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
@@ -202,7 +202,7 @@ func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
 // DecodersCachedMax others.
 func TestService_BoundsCachedEncodersAndDecoders(t *testing.T) {
 	tiertest.Medium(t)
-	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
+	s := openStore(t, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
 	all := map[string][]byte{}

@@ -104,7 +104,7 @@ func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 // A name has at most eight dictionaries (dictionariesPerNameMax). While values still need all of
 // them, further trainings are postponed.
 func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
-	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
+	s := openStore(t, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
 	all := map[string][]byte{}
@@ -155,7 +155,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 // Only 16 names (collectorsMax) may collect samples at the same time. With more names than that,
 // each must still get its turn, and a dictionary.
 func TestDrift_NamesShareCollectorSlots(t *testing.T) {
-	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
+	s := openStore(t, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
 	name := func(i int) string { return "name" + string(rune('a'+i)) }

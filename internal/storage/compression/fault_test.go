@@ -26,7 +26,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 	errDisk := errors.New("injected disk error")
 	injectedFailures := 0
 	for i := 0; ; i++ {
-		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 		s := openStore(t, disk, compression.Options{TrainAfterValues: 64})
 		orders := compressiontest.NewOrders(1)
 		all := s.putMany(t, "Orders", "old", orders, 70)
@@ -74,7 +74,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 
 // If the transaction that registers a dictionary fails to commit, the next one registers it.
 func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	s := openStore(t, disk, compression.Options{})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
@@ -116,7 +116,7 @@ func (s *xorSealer) Unseal(dst, sealed, _ []byte) ([]byte, error) { return s.Sea
 // A dictionary contains fragments of the values, such as the "companies/" in every order, so the
 // copies must be encrypted. While the Sealer fails, training fails too, and succeeds again later.
 func TestSealer_CopiesAreEncrypted(t *testing.T) {
-	disk, sealer := memfs.New(memfs.WithoutCrashes()), &xorSealer{}
+	disk, sealer := memfs.New(memfs.WithoutCrashTracking()), &xorSealer{}
 	s := openStore(t, disk, compression.Options{Sealer: sealer, Wipe: true})
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "old", orders, 300)

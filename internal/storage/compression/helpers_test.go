@@ -52,7 +52,7 @@ func openStore(t tester, disk vfs.FS, opts compression.Options) *testStore {
 // store.
 func newStore(t testing.TB) *testStore {
 	t.Helper()
-	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{})
+	s := openStore(t, memfs.New(memfs.WithoutCrashTracking()), compression.Options{})
 	t.Cleanup(func() { s.check(t); s.close(t) })
 	return s
 }

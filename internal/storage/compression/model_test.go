@@ -110,7 +110,7 @@ type snapshot struct {
 func newModel(t *rapid.T) *model {
 	t.Helper()
 	m := &model{
-		store:     openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64}),
+		store:     openStore(t, memfs.New(memfs.WithoutCrashTracking()), compression.Options{TrainAfterValues: 64}),
 		orders:    compressiontest.NewOrders(rapid.Uint64().Draw(t, "seed")),
 		committed: map[string][]byte{},
 	}

@@ -42,7 +42,7 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 // trained.
 func runRandomHistory(t *testing.T, opts compression.Options, seed uint64) (trained int) {
 	t.Helper()
-	s := openStore(t, memfs.New(memfs.WithoutCrashes()), opts)
+	s := openStore(t, memfs.New(memfs.WithoutCrashTracking()), opts)
 	defer s.close(t)
 	orders, random := compressiontest.NewOrders(seed), rand.New(rand.NewPCG(seed, 1))
 	want := map[string][]byte{}

@@ -22,7 +22,7 @@ type Env struct {
 // nothing runs in the background.
 func InMemory() storage.Options {
 	return variant(storage.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: Dir, ManualFlush: true,
+		FS: memfs.New(memfs.WithoutCrashTracking()), Dir: Dir, ManualFlush: true,
 		Now: func() time.Time { return time.Unix(1e9, 0) },
 	})
 }

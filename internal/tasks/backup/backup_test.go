@@ -419,7 +419,7 @@ func (f *fixture) wantLogicalRestore(target *targettest.Memory) {
 			return archive.OpenStream(f.t.Context(), target.Clone(), f.config.Key, *b.Export)
 		})
 	}
-	db := backuptest.Open(f.t, memfs.New(memfs.WithoutCrashes()), "copy")
+	db := backuptest.Open(f.t, memfs.New(memfs.WithoutCrashTracking()), "copy")
 	must(f.t, logical.Restore(f.t.Context(), db, logical.RestoreOptions{}, files...))
 	backuptest.Equal(f.t, backuptest.Digest(f.t, db), backuptest.Digest(f.t, f.db))
 	f.wantClusterData(target)
@@ -468,7 +468,7 @@ func TestBackup_LogicalChainRestores(t *testing.T) {
 }
 
 func TestSpool_ReadsWhatWasWritten(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	r := &Runner{opts: Options{TempFS: disk, TempDir: "temp", Now: time.Now}, config: Config{TaskID: 1}}
 	s, want := &spool{runner: r}, targettest.Random(1, spoolMemoryBytes+100_000)
 	for chunk := range slices.Chunk(want, 70_000) {

@@ -66,7 +66,7 @@ func BenchmarkThirtyDays(b *testing.B) {
 		"logical": {TaskID: 3, Kind: archive.Logical, Incremental: true},
 	}
 	for b.Loop() {
-		rng, disk, c := rand.New(rand.NewPCG(1, 2)), memfs.New(memfs.WithoutCrashes()), backuptest.Cluster(b, dbName)
+		rng, disk, c := rand.New(rand.NewPCG(1, 2)), memfs.New(memfs.WithoutCrashTracking()), backuptest.Cluster(b, dbName)
 		db := openOrders(b, disk, dbName, documents, rng)
 		ctx, cancel := context.WithCancel(b.Context())
 		var wg sync.WaitGroup

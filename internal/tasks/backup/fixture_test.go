@@ -214,7 +214,7 @@ func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r
 	if r.path, err = plan.Find(f.catalog(target), request); err != nil {
 		return r, err
 	}
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	result, err := restore.Files(f.t.Context(), target.Clone(), r.path, f.config.Key, disk, dbName, nil)
 	if err != nil {
 		return r, err

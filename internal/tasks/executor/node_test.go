@@ -30,7 +30,7 @@ type node struct {
 
 func startNode(t *testing.T) *node {
 	t.Helper()
-	disk, log, random := memfs.New(memfs.WithoutCrashes()), slog.New(slog.DiscardHandler), func() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
+	disk, log, random := memfs.New(memfs.WithoutCrashTracking()), slog.New(slog.DiscardHandler), func() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 	n := &node{t: t}
 	n.Executor = executor.New(executor.Options{Node: n, Now: time.Now})
 	var err error

@@ -167,7 +167,7 @@ func (b *batchBuilder) addRow(r *feed.Row) error {
 		b.queue.addUnmatched(r.Etag, r.ID)
 		return nil
 	}
-	if e := b.queue.add(b.queueRow(r)); b.selection != nil && b.selection.admits(e) {
+	if e := b.queue.add(b.toQueueRow(r)); b.selection != nil && b.selection.admits(e) {
 		b.take(e, buffer, r, match)
 	} else {
 		b.undo(buffer)

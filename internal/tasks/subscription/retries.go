@@ -132,7 +132,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	case err != nil:
 		return err
 	case ok && r.ChangeVector == record.ChangeVector:
-		q.loadRetry(d.queueRow(&r), record.Tries, record.NextTry)
+		q.loadRetry(d.toQueueRow(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
 		d.hasUnloadedRetries = true // the failed version has not been replicated here yet, so let recheck try again
 	default:

@@ -44,9 +44,9 @@ func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) (
 	return matches.Append(dst, &r.Document)
 }
 
-// queueRow returns the queue's view of a feed row. A delete has an ordering key only if the row
+// toQueueRow returns the queue's view of a feed row. A delete has an ordering key only if the row
 // includes the previous version. A key longer than keyBytesMax is replaced by its hash.
-func (s source) queueRow(r *feed.Row) row {
+func (s source) toQueueRow(r *feed.Row) row {
 	var key string
 	switch {
 	case !r.Deleted:

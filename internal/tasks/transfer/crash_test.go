@@ -52,7 +52,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 				must(t, err)
 			}
 		}
-		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), emptyCluster)
+		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashTracking()), emptyCluster)
 		resumed.cluster = uninterrupted.cluster // the cluster state is on another disk, and survives
 		if _, err := resumed.importFile(bytes.NewReader(file), o); err != nil {
 			t.Fatalf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s: %v", op, mode, seed, o.Resume, err)
@@ -83,7 +83,7 @@ func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 		} else if mark == "" || testing.Short() && marks[op+1] == "" {
 			continue
 		}
-		resumed := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashes()), nil)
+		resumed := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashTracking()), nil)
 		for _, resume := range []string{mark, ""} {
 			resumed.importWithParams("source=p.csv&collection=P&resume="+resume, file)
 			if diff := cmp.Diff(want, documentsByID(t, resumed.DB)); diff != "" || len(want) != 12 {

@@ -41,7 +41,7 @@ func documentEtag(t *testing.T, db *database.DB, id string) (etag int64) {
 // substring of the import's error, notes and warnings; "<nil>" matches if there is no error. All
 // cases import into the same database.
 func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", database.StorageOptions{})
 	check := func(file string, o transfer.ImportOptions, want string) {
 		t.Helper()
 		r, err := importString(t, db, file, o)
@@ -82,7 +82,7 @@ func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 // SHA-256 has replaced RavenDB's hash in the document and the revision, that two attachments share
 // one copy of "hi", and that the attachment "last" has replaced "z".
 func TestImport_StoresForeignAttachments(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", database.StorageOptions{})
 	hash := func(content string) string {
 		sum := sha256.Sum256([]byte(content))
 		return base64.StdEncoding.EncodeToString(sum[:])

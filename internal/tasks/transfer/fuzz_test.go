@@ -113,7 +113,7 @@ func (c *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
 func newEmptyCluster(t testing.TB) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: "System", Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)),
+		FS: memfs.New(memfs.WithoutCrashTracking()), Dir: "System", Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Ticks: make(chan time.Time), NodeURL: "http://a",
 	})
 	must(t, err)
@@ -172,7 +172,7 @@ func (tg *importTarget) contents() []string {
 // or compare-exchange values to export, so one of each is added to the text.
 func sampleDump(t testing.TB, emptyCluster *cluster.Cluster) []byte {
 	t.Helper()
-	source := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
+	source := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
 	defer func() { must(t, source.Close()) }()
 	source.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	for i := range 4 {
@@ -256,7 +256,7 @@ func FuzzImport(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte, format uint8, breakOffset uint16, batchSize uint8) {
 		o := transfer.ImportOptions{Read: dump.ReadOptions{Format: dump.Format(format % 6)}, ProblemsMax: int64(len(file))}
 		o.SetBatchSize(1 + int(batchSize)%8)
-		uninterrupted, resumed := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster), newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
+		uninterrupted, resumed := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster), newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
 		defer func() { must(t, errors.Join(uninterrupted.Close(), resumed.Close())) }()
 		report, err := uninterrupted.importFile(bytes.NewReader(file), o)
 		wantAllAccountedFor(t, uninterrupted, file, o, &report)

@@ -33,7 +33,7 @@ func parseOptions(t testing.TB, query string) transfer.ImportOptions {
 
 func newTargetWithoutCluster(t *testing.T) *importTarget {
 	t.Helper()
-	tg := newTarget(t, memfs.New(memfs.WithoutCrashes()), nil)
+	tg := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), nil)
 	t.Cleanup(func() { must(t, tg.Close()) })
 	return tg
 }
@@ -134,7 +134,7 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	emptyCluster := newEmptyCluster(t)
 	file := sampleDump(t, emptyCluster)
 	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
-		tg := newTarget(t, memfs.New(memfs.WithoutCrashes()), emptyCluster)
+		tg := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
 		tg.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		importDump := func(query string) []string {
 			o := parseOptions(t, query)

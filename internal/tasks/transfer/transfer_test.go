@@ -97,7 +97,7 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 		if testing.Short() && o.NoMapping {
 			continue
 		}
-		db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
+		db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", o)
 		random := rand.NewChaCha8([32]byte{1})
 		noise := make([]byte, 15_000) // incompressible
 		_, _ = random.Read(noise)
@@ -121,7 +121,7 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 		if len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "newer snapshot") {
 			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", puts, report)
 		}
-		copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+		copied := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db2", database.StorageOptions{})
 		if _, err := transfer.Import(t.Context(), copied, nil, &file,
 			transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport); err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 // reading the file fails, and keeps the documents that it has written so far. The file for the
 // import is the part that the canceled export wrote.
 func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", database.StorageOptions{})
 	for i := range 3000 {
 		put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"pad":%q}`, strings.Repeat("p", 1000)))
 	}
@@ -153,7 +153,7 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	}
 	errBroken := errors.New("connection reset")
 	brokenFile := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
-	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+	copied := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db2", database.StorageOptions{})
 	report, err := transfer.Import(t.Context(), copied, nil, brokenFile, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
 	if !errors.Is(err, errBroken) || report.Items["Documents"].WrittenCount == 0 {
 		t.Errorf("Import() returned %v with report %+v, want the reader's error after some documents were written", err, report)
@@ -166,7 +166,7 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 // Canceling an operation interrupts its connection. The resulting I/O error must not be reported as
 // the cause.
 func TestTransfer_ReportsCancellation(t *testing.T) {
-	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", database.StorageOptions{})
 	wantCanceled := func(run func(ctx context.Context, interrupted func([]byte) (int, error)) error) {
 		t.Helper()
 		ctx, cancel := context.WithCancel(t.Context())

@@ -90,7 +90,7 @@ func Build(t testing.TB, shape Shape) *Database {
 		random: rand.New(rand.NewPCG(shape.Seed, 1)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
 	if !shape.Crash {
-		d.Disk = memfs.New(memfs.WithoutCrashes())
+		d.Disk = memfs.New(memfs.WithoutCrashTracking())
 	}
 	d.open(t, shape)
 	for done := 0; done < shape.Ops; {
@@ -126,7 +126,7 @@ func BuildTorn(t testing.TB, shape Shape) *Database {
 // crash replaces d.Disk with its state after a power cut.
 func (d *Database) crash(t testing.TB, mode memfs.CrashMode, seed uint64) {
 	t.Helper()
-	disk := d.Disk.AfterCrash(mode, seed, memfs.WithoutCrashes())
+	disk := d.Disk.AfterCrash(mode, seed, memfs.WithoutCrashTracking())
 	must(t, d.env.Close())
 	d.Disk = disk
 }

@@ -63,7 +63,7 @@ func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 		Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
 	if !shape.Crash {
-		f.Disk = memfs.New(memfs.WithoutCrashes())
+		f.Disk = memfs.New(memfs.WithoutCrashTracking())
 	}
 	o := fixtureOptions(f.Disk, Dir)
 	o.Now = f.tick
@@ -87,7 +87,7 @@ func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 		must(t, f.db.Close())
 		return f
 	}
-	disk := f.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
+	disk := f.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashTracking())
 	must(t, f.db.Close())
 	f.Disk = disk
 	return f
@@ -215,7 +215,7 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 	t.Helper()
 	file, err := vfs.ReadFile(fsys, name)
 	must(t, err)
-	db, err := database.Open(fixtureOptions(memfs.New(memfs.WithoutCrashes()), "copy"))
+	db, err := database.Open(fixtureOptions(memfs.New(memfs.WithoutCrashTracking()), "copy"))
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}

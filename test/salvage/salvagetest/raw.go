@@ -25,7 +25,7 @@ func BuildRaw(t testing.TB, values ...[]byte) *memfs.FS {
 // BuildRawDeleted is like BuildRaw, but then deletes the first n values, without tombstones.
 func BuildRawDeleted(t testing.TB, n int, values ...[]byte) *memfs.FS {
 	t.Helper()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	env, err := storage.Open(storage.Options{
 		FS: disk, Dir: Dir, Now: func() time.Time { return time.Unix(1e9, 0) }, Rand: rand.New(rand.NewPCG(1, 2)), ManualFlush: true,
 	})

@@ -19,7 +19,7 @@ import (
 // because the database stores one document for each such name.
 func newDiskWithDatabase(t *testing.T, dir string) *memfs.FS {
 	t.Helper()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	db, err := database.Open(database.Options{
 		Name: "Shop", Dir: dir, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 	})

@@ -23,7 +23,7 @@ import (
 // salvaged is salvaged, even if others fail, and the command then exits with 2 (the value of
 // cli.ExitUsage).
 func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	createDatabase := func(name string, key *[salvage.KeyBytes]byte) {
 		t.Helper()
 		o := database.Options{

@@ -41,7 +41,7 @@ func BenchmarkCrashAt(b *testing.B) {
 		b.Run(fmt.Sprintf("mode=%v", mode), func(b *testing.B) {
 			i := 0
 			for b.Loop() {
-				image := disk.CrashAt(120+i%50, mode, uint64(i), memfs.WithoutCrashes())
+				image := disk.CrashAt(120+i%50, mode, uint64(i), memfs.WithoutCrashTracking())
 				data := open(b, image, "db/data", vfs.Write)
 				_, err := data.Map(2 << 20)
 				must(b, err)
@@ -55,7 +55,7 @@ func BenchmarkCrashAt(b *testing.B) {
 }
 
 func BenchmarkWriteAt(b *testing.B) {
-	for name, opts := range map[string][]memfs.Option{"crashes=on": nil, "crashes=off": {memfs.WithoutCrashes()}} {
+	for name, opts := range map[string][]memfs.Option{"crashes=on": nil, "crashes=off": {memfs.WithoutCrashTracking()}} {
 		b.Run(name, func(b *testing.B) {
 			f := open(b, memfs.New(opts...), "f", vfs.Write|vfs.Create|vfs.WriteThrough)
 			must(b, f.Truncate(64<<20))

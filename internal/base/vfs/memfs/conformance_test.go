@@ -12,7 +12,7 @@ func TestFS_Conforms(t *testing.T) {
 	for name, opts := range map[string][]memfs.Option{
 		"plain":     nil,
 		"recording": {memfs.Record()},
-		"crashless": {memfs.WithoutCrashes()},
+		"crashless": {memfs.WithoutCrashTracking()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			vfstest.Run(t, func(t testing.TB) (vfs.FS, string) {

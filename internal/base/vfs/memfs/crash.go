@@ -44,7 +44,7 @@ func (f *FS) AfterCrash(mode CrashMode, seed uint64, opts ...Option) *FS {
 	if f.isRecording {
 		return f.crashAtLocked(f.opCount, mode, seed, opts)
 	}
-	invariant.Assert(!f.crashesDisabled, "AfterCrash on a disk made with WithoutCrashes")
+	invariant.Assert(!f.crashesDisabled, "AfterCrash on a disk made with WithoutCrashTracking")
 	return newFSAfterCrash(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 

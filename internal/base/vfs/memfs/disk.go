@@ -19,7 +19,7 @@ type disk struct {
 	pending []dirChange // directory changes that are not durable yet, oldest first
 
 	readable bool // whether node.current is maintained; false for a disk that only replays a recording
-	// whether the durable state is maintained; false with WithoutCrashes, and for the live disk of
+	// whether the durable state is maintained; false with WithoutCrashTracking, and for the live disk of
 	// an FS with Record
 	crashable bool
 }

@@ -59,7 +59,7 @@ func (f *FS) OpCount() int {
 }
 
 // Ops returns the mutating operations so far, oldest first. Without Record, the oldest are dropped
-// when there are very many. With WithoutCrashes, none are kept.
+// when there are very many. With WithoutCrashTracking, none are kept.
 func (f *FS) Ops() []Op {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

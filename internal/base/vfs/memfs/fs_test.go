@@ -88,7 +88,7 @@ func TestDieAtOp_FailsChangesButAllowsReads(t *testing.T) {
 }
 
 func TestFS_GrowsWithoutCopyingEachTime(t *testing.T) {
-	f := create(t, memfs.New(memfs.WithoutCrashes()), "f")
+	f := create(t, memfs.New(memfs.WithoutCrashTracking()), "f")
 	page := fill('x', 8192)
 	off := int64(0)
 	allocs := testing.AllocsPerRun(1000, func() {

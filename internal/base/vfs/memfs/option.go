@@ -21,9 +21,9 @@ func Record() Option {
 	return func(f *FS) { f.isRecording = true }
 }
 
-// WithoutCrashes disables crash simulation, which halves the memory usage and makes writes cheaper.
+// WithoutCrashTracking disables crash simulation, which halves the memory usage and makes writes cheaper.
 // Operations are not logged, and AfterCrash panics.
-func WithoutCrashes() Option {
+func WithoutCrashTracking() Option {
 	return func(f *FS) { f.crashesDisabled = true }
 }
 

@@ -33,11 +33,12 @@ type flushState struct {
 	changesByField []fieldChanges
 
 	scratch, value, key []byte
-	// netPostings and netCounts are the results of computeNetChanges for one term.
+	// netPostings and netCounts are one term's net changes (see computeNetChanges) to its posting
+	// list, and to its per-row counts for scoring.
 	netPostings    []postingChange
 	netCounts      []countEntry
 	groupedChanges []postingChange // the changes to all terms of one field, grouped by term
-	sortedTerms    []uint32        // dictionary numbers, in term order
+	sortedTerms    []uint32        // indexes into fieldChanges.terms, in term order
 }
 
 // replacement is a document whose old rows are replaced by the buffered ones.
@@ -58,7 +59,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.writeRows()
 	f.writeTerms()
 	if f.err == nil {
-		w.totals.allocateIfLarge(tx)
+		w.totals.enableIfIndexIsLarge(tx)
 	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
 	err := f.err

@@ -45,7 +45,7 @@ type cachedTotal struct {
 // then on, every Writer of the environment must use c.
 func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 	w.totals = c
-	c.allocateIfLarge(tx)
+	c.enableIfIndexIsLarge(tx)
 }
 
 // UseCache makes r use c. tx is the transaction that r was created from.
@@ -53,10 +53,10 @@ func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) {
 	r.totals, r.txID = c.loadTable(), tx.ID()
 }
 
-// allocateIfLarge allocates the table once the index is large enough. The caller must ensure that
+// enableIfIndexIsLarge allocates the table once the index is large enough. The caller must ensure that
 // no write transaction later than tx has started, because the changes of such a transaction would
 // not be recorded in the table.
-func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
+func (c *TotalCache) enableIfIndexIsLarge(tx storage.Tx) {
 	if c == nil || c.loadTable() != nil {
 		return
 	}

@@ -62,7 +62,7 @@ func (n *Node) GetArchive(path string) map[string]string {
 // WebSockets, have short batch and ping intervals and a short write timeout.
 func StartWithFastFeeds(t testing.TB) *Node {
 	t.Helper()
-	return StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
+	return StartWith(t, memfs.New(memfs.WithoutCrashTracking()), func(o api.Options) *api.Handler {
 		return NewWithFeedTiming(o, 5*time.Millisecond, 50*time.Millisecond, 2*time.Second)
 	})
 }

@@ -39,7 +39,7 @@ type Node struct {
 // Start starts a node with one empty database, db1.
 func Start(t testing.TB) *Node {
 	t.Helper()
-	return StartOn(t, memfs.New(memfs.WithoutCrashes()))
+	return StartOn(t, memfs.New(memfs.WithoutCrashTracking()))
 }
 
 // StartOn is like Start, but uses disk.

@@ -80,7 +80,7 @@ func (n *Node) DoTLS(h http.Handler, authenticate func(*http.Request), method, p
 // that address.
 func StartSecured(t *testing.T) *Node {
 	t.Helper()
-	return StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
+	return StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
 		"--Security.UnsecuredAccessAllowed=Local")
 }
 

@@ -24,7 +24,7 @@ func startNetworkedNode(t *testing.T, seed uint64) *apitest.Node {
 		t.Fatal(err)
 	}
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{
-		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Network: &transport.TCP{}, Rand: rand.New(rand.NewPCG(seed, 1)),
+		Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Network: &transport.TCP{}, Rand: rand.New(rand.NewPCG(seed, 1)),
 	})
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {

@@ -78,7 +78,7 @@ func TestConsole_SilencesANode(t *testing.T) {
 func TestConsole_StopsTheProcess(t *testing.T) {
 	t.Parallel()
 	stopped := 0
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o apitest.Options) *apitest.Handler {
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), func(o apitest.Options) *apitest.Handler {
 		o.Stop = func() { stopped++ }
 		return apitest.NewHandler(o)
 	})

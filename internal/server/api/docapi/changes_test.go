@@ -419,7 +419,7 @@ func TestChanges_DropUnresponsiveClient(t *testing.T) {
 // read for a while, and therefore do not respond to pings.
 func startWithLongFeedTimeouts(t testing.TB) *apitest.Node {
 	t.Helper()
-	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o apitest.Options) *apitest.Handler {
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), func(o apitest.Options) *apitest.Handler {
 		return apitest.NewWithFeedTiming(o, 5*time.Millisecond, time.Minute, time.Minute)
 	})
 }

@@ -205,7 +205,7 @@ func TestBulkDocs_RejectsBatchIfReadSetChanged(t *testing.T) {
 // Snapshots behave the same when pages are read into memory instead of being mapped.
 func TestSnapshot_KeepsOldStateWithoutMmap(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	snapshotHeader, _ := n.LeaseSnapshot()
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)

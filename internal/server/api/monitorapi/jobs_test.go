@@ -31,7 +31,7 @@ func TestJobs_ReportRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 		logger := slog.New(slog.DiscardHandler)
-		s, err := server.Open(server.Options{Config: c, FS: memfs.New(memfs.WithoutCrashes()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger})
+		s, err := server.Open(server.Options{Config: c, FS: memfs.New(memfs.WithoutCrashTracking()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger})
 		if err != nil {
 			t.Fatal(err)
 		}

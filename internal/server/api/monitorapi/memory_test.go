@@ -56,7 +56,7 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	machine := memory.Detect(os.DirFS("/"))
-	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Machine: &machine})
 	resp := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
 	// CPU usage is relative to the previous sample, and there is none
 	resp.WantField(t, nil, "Results", 0, "Process")

@@ -127,7 +127,7 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 // password is masked and has an empty default.
 func TestSettings_ReportSource(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
 	valueDefaultSource := func(path, key string) string {
 		t.Helper()
 		var decoded struct {

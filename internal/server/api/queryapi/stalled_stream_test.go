@@ -19,7 +19,7 @@ import (
 func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.MaxHeldBackInMb=16")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Storage.MaxHeldBackInMb=16")
 	letters, rng := make([]byte, 1<<20), rand.New(rand.NewPCG(5, 6))
 	putRandom := func(id string) { // new random letters each time, which barely compress
 		t.Helper()

@@ -14,7 +14,7 @@ import (
 // fail if the machine forbids locking keys in memory.
 func startWithEncryption(t *testing.T) *apitest.Node {
 	t.Helper()
-	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler,
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler,
 		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 }
 

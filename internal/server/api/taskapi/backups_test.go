@@ -26,7 +26,7 @@ const (
 // disk. Relative folders, such as that in rareSchedule, are resolved against /safe.
 func startBackupNode(t *testing.T) *apitest.Node {
 	t.Helper()
-	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")
 }
 
 // runBackup sends a request that starts an operation, and waits for the operation to complete.

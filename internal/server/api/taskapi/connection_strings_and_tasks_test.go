@@ -64,7 +64,7 @@ func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Nod
 	driver := func(o load.Options) (load.Destination, error) {
 		return leakyDestination{options: o, attempts: texts}, nil
 	}
-	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
+	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
 }
 

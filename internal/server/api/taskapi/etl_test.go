@@ -38,7 +38,7 @@ func startETLNode(t *testing.T) (*apitest.Node, *loadtest.Store) {
 	}
 	store := &loadtest.Store{}
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{
-		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.Rookery: store.Driver},
+		Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Drivers: load.Drivers{load.Rookery: store.Driver},
 	})
 	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
 		`{"Name":"dw","Type":"Raven","Database":"dw","TopologyDiscoveryUrls":["https://dw.invalid"]}`)

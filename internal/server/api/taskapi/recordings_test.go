@@ -21,7 +21,7 @@ const transactionsPath = "/databases/db1/admin/transactions"
 // vector.
 func TestRecordings_ReplayIntoAnotherDatabase(t *testing.T) {
 	t.Parallel()
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	n := apitest.StartOn(t, disk)
 	n.Want(http.StatusNoContent, "POST", transactionsPath+"/start-recording", `{"File":"monday.rec"}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)

@@ -14,7 +14,7 @@ import (
 // address.
 func startWithLoopback(t *testing.T) *apitest.Node {
 	t.Helper()
-	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")
 }
 
 // awaitResponse polls path until the response contains part.

@@ -74,7 +74,7 @@ func TestWebhook_IsDisabledByGoneResponse(t *testing.T) {
 		}
 	}))
 	defer receiver.Close()
-	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Outgoing.AllowLoopback=true")
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Outgoing.AllowLoopback=true")
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/subscriptions", `{"Query":"from Orders","Webhook":{"Url":"example.com"}}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"s","Query":"from Orders","Webhook":{"Url":"`+receiver.URL+`/token"}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)

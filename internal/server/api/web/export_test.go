@@ -16,8 +16,8 @@ func ParsePairs(raw string) [][2]string {
 	return pairs
 }
 
-// ParseBodyWithBuffer reads body into buf. It returns the buffer that is left for the response, and
-// the text that was read.
+// ParseBodyWithBuffer reads body into buf. It returns buf, grown if necessary, which a response
+// would later reuse, and the text that was read.
 func ParseBodyWithBuffer(buf []byte, body string) (responseBuf []byte, text string, err error) {
 	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
 	err = r.parseBodyWithBuffer(&buf, func(b []byte) error { text = string(b); return nil })

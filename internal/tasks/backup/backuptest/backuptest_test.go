@@ -10,7 +10,7 @@ import (
 )
 
 func TestFill_CreatesEveryKindOfContent(t *testing.T) {
-	db, r := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "shop"), rand.New(rand.NewPCG(1, 1))
+	db, r := backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), "shop"), rand.New(rand.NewPCG(1, 1))
 	backuptest.AddIndexes(t, db)
 	backuptest.Fill(t, db, r)
 	before := backuptest.ExactDigest(t, db)

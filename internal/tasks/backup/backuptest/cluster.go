@@ -22,7 +22,7 @@ const Record = `{"Revisions":` + Revisions + `,"DocumentsCompression":` + Compre
 func Cluster(t testing.TB, names ...string) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: "System", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		FS: memfs.New(memfs.WithoutCrashTracking()), Dir: "System", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Ticks: make(chan time.Time), NodeURL: "http://a",
 	})
 	must(t, err)

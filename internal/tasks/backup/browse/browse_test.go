@@ -86,7 +86,7 @@ func newestPointOptions(t *testing.T, target *targettest.Memory, encryption *sto
 	must(t, err)
 	p, err := plan.Find(c, plan.Request{})
 	must(t, err)
-	o := browse.Options{Target: target, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashes()), "scratch")}
+	o := browse.Options{Target: target, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashTracking()), "scratch")}
 	o.Database.Encryption = encryption
 	return o
 }
@@ -113,7 +113,7 @@ func forEachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *ran
 			if seed%2 == 1 {
 				encryption = storagetest.Encryption(crypt.Preferred(), 1)
 			}
-			db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop", func(o *database.Options) { o.Encryption = encryption })
+			db := backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), "Shop", func(o *database.Options) { o.Encryption = encryption })
 			rng, target := rand.New(rand.NewPCG(seed, 2)), targettest.New()
 			change := func() { backuptest.Change(t, db, rng, 20) }
 			backuptest.Fill(t, db, rng)
@@ -237,7 +237,7 @@ func newPut(t *testing.T, id, text string) *database.Put {
 // newUsersBackup returns a database with count documents of 2 KB, and a target with its snapshot.
 func newUsersBackup(t *testing.T, count int) (*database.DB, *targettest.Memory) {
 	t.Helper()
-	db, target := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()
+	db, target := backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), "Shop"), targettest.New()
 	var batch database.Batch
 	for i := range count {
 		batch.Commands = append(batch.Commands, newPut(t, fmt.Sprint("users/", i), hex.EncodeToString(targettest.Random(byte(i), 1000))))

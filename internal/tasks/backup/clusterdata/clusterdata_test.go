@@ -101,7 +101,7 @@ func (f *fixture) restore(options clusterdata.ApplyOptions) (*cluster.Cluster, [
 
 func openCopy(t testing.TB) *database.DB {
 	t.Helper()
-	return backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "copy")
+	return backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), "copy")
 }
 
 func TestCapture_DeltasEqualFullCapture(t *testing.T) {

@@ -36,7 +36,7 @@ func wantError[E error](t *testing.T, err error) {
 
 func openDB(t testing.TB, name string, configure ...func(*database.Options)) *database.DB {
 	t.Helper()
-	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, configure...)
+	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), name, configure...)
 	// declare that there are no indexes; until then, no tombstone can be purged
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	return db
@@ -56,7 +56,7 @@ func newChain(t testing.TB, configure ...func(*database.Options)) *chain {
 	t.Helper()
 	return &chain{t: t, src: logical.Source{
 		DB: openDB(t, "shop", configure...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"},
-		FS: memfs.New(memfs.WithoutCrashes()), TempDir: "temp", Compression: dump.Plain,
+		FS: memfs.New(memfs.WithoutCrashTracking()), TempDir: "temp", Compression: dump.Plain,
 	}}
 }
 

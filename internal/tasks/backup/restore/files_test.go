@@ -118,7 +118,7 @@ func TestFiles_RestoresTheDatabase(t *testing.T) {
 func TestFiles_NamesTheDamagedFile(t *testing.T) {
 	_, intact, p := newChain(t)
 	for i, o := range p.Objects() {
-		target, disk := intact.Clone(), memfs.New(memfs.WithoutCrashes())
+		target, disk := intact.Clone(), memfs.New(memfs.WithoutCrashTracking())
 		switch b := append([]byte(nil), target.File(o.Name)...); i % 3 {
 		case 0:
 			b[len(b)/2] ^= 1
@@ -138,7 +138,7 @@ func TestFiles_NamesTheDamagedFile(t *testing.T) {
 
 func TestFiles_StopsWhenCanceled(t *testing.T) {
 	_, target, p := newChain(t)
-	disk := memfs.New(memfs.WithoutCrashes())
+	disk := memfs.New(memfs.WithoutCrashTracking())
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if _, err := restore.Files(ctx, target, p, nil, disk, "copy", func(restore.Progress) { cancel() }); !errors.Is(err, context.Canceled) {

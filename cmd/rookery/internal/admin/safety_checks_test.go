@@ -39,7 +39,8 @@ func TestDatabaseCreate_WarnsAboutDefaultSingleReplica(t *testing.T) {
 	check(`{"A":"a"}`, false)
 }
 
-func TestClusterStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
+// A rehab does not count as a safe copy.
+func TestClusterStatus_ShowsDatabasesWithOneMember(t *testing.T) {
 	t.Parallel()
 	url := startScriptedServer(t, map[string]string{
 		"GET /admin/cluster/status": `{"Nodes":[{"Tag":"A"},{"Tag":"B"}],
