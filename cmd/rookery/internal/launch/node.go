@@ -197,6 +197,6 @@ func NewLogs(w io.Writer, cfg config.Config) *logbuffer.Handler {
 	return logbuffer.New(slog.NewTextHandler(w, nil), level)
 }
 
-// TokenSetting, followed by a join token, is the command-line setting with which a node joins a
-// secured cluster. The flag --token of "rookery serve" is short for it.
+// TokenSetting is the command-line setting with which a node joins a secured cluster. A join token
+// follows it. The flag --token of "rookery serve" is short for it.
 const TokenSetting = "--Cluster.Token="

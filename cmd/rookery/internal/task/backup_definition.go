@@ -28,7 +28,7 @@ func (f *backupFlags) register(cmd *cobra.Command) {
 // two backup types: "Snapshot" is a copy of the database's pages, and "Backup" is a logical backup,
 // which is an export file.
 func (f *backupFlags) backupDefinition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
-	body, err := f.targetFlags.definition(cmd, db.BaseURL, locations)
+	body, err := f.definition(cmd, db.BaseURL, locations)
 	if err != nil {
 		return nil, err
 	}

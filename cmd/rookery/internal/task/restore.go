@@ -64,7 +64,7 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 // otherwise a whole database. If the backups lack the requested point, and the server's error
 // offers the "nearest earlier" one, restore adds a hint at --or-earlier.
 func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string) error {
-	body, err := f.targetFlags.source(cmd, db.BaseURL, args[0])
+	body, err := f.source(cmd, db.BaseURL, args[0])
 	if err != nil {
 		return err
 	}
