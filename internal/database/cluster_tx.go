@@ -52,6 +52,7 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	}
 	alreadyApplied := make([]bool, len(c.Writes))
 	for i, w := range c.Writes {
+		clusterTx.Base = w.Base
 		if alreadyApplied[i], err = store.HasClusterTx(tx, w.ID, clusterTx); err != nil {
 			return err
 		}

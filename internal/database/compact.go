@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/rookerydb/rookery/internal/database/shutdown"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -39,6 +40,10 @@ type CompactionProgress struct {
 // If the disk is full, Compact tries once more, with smaller journals and after freeing the space
 // of the database's unused pages. If that attempt fails too, it returns the error of the first one.
 func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (storage.CompactionResult, error) {
+	if shutdown.IsClean(o.FS, o.Dir) {
+		// The data file gets a new identity. Failing to record it only costs an epoch.
+		defer func() { _ = shutdown.MarkClean(o.FS, o.Dir) }()
+	}
 	result, err := compactEnvironment(ctx, o.storageOptions(), false, report)
 	if isDiskFull(err) {
 		lowSpace := o.storageOptions()

@@ -3,7 +3,10 @@ package server
 import (
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/shutdown"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -20,10 +23,37 @@ func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 		IsNew:   !r.existed,
 		Rand:    s.newRand(),
 
-		Consumed: r.consumedEtag.Load,
+		MayBeRestored: !r.marker.wasClean,
+		Consumed:      r.consumedEtag.Load,
 		HasUnverifiableReaders: func() bool {
 			return slices.ContainsFunc(r.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
 		},
+	}
+}
+
+// shutdownMarker maintains the marker of package shutdown for one open database.
+type shutdownMarker struct {
+	fs       vfs.FS
+	dir      string
+	wasClean bool   // the result of shutdown.IsClean before the database was opened
+	writerID string // the ID of the replica's epoch when the database was opened
+}
+
+func readShutdownMarker(fsys vfs.FS, dir string) shutdownMarker {
+	return shutdownMarker{fs: fsys, dir: dir, wasClean: shutdown.IsClean(fsys, dir)}
+}
+
+// markOpen must be called before the first write to db.
+func (m *shutdownMarker) markOpen(db *database.DB) error {
+	_, m.writerID = db.Store().LastWriter()
+	return shutdown.MarkOpen(m.fs, m.dir)
+}
+
+// markClosed is called after db was closed without an error. Files that may have been restored are
+// marked as clean only if the replica has started an epoch, which it does at its first write.
+func (m *shutdownMarker) markClosed(db *database.DB) {
+	if _, id := db.Store().LastWriter(); db.Failed() == nil && (m.wasClean || id != m.writerID) {
+		_ = shutdown.MarkClean(m.fs, m.dir) // a failure, as on a full disk, only costs an epoch
 	}
 }
 

@@ -76,6 +76,7 @@ type localReplica struct {
 	// localReplica has opened it. Otherwise the replica is new, and its files cannot have been
 	// rolled back; see epochOptions.
 	existed bool
+	marker  shutdownMarker
 
 	unreadable bool // the replica could not be opened to hand over its writes
 
@@ -215,7 +216,11 @@ func (r *localReplica) closeOnce() error {
 	r.subscriptions.Close()
 	r.Jobs.Close()
 	r.backups.Close()
-	return r.DB.Close()
+	if err := r.DB.Close(); err != nil {
+		return err
+	}
+	r.marker.markClosed(r.DB)
+	return nil
 }
 
 // isSettled reports whether r has reached its desired state or has failed to, so that its fields
@@ -248,6 +253,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		return
 	}
 	defer func() { <-s.loadSlots }()
+	r.marker = readShutdownMarker(s.fs, s.layout.database(r.Record.Name))
 	db, err := r.openDatabase(ctx, s)
 	if err != nil {
 		r.err = &replica.LoadError{Name: r.Record.Name, Cause: err}
@@ -255,6 +261,10 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 			s.log.Error("failed to load database", "db", r.Record.Name, "err", r.err)
 		}
 		return
+	}
+	// The database must open even if the marker cannot be written, as on a full disk.
+	if err := r.marker.markOpen(db); err != nil {
+		s.log.Warn("failed to reset the shutdown marker", "db", r.Record.Name, "err", err)
 	}
 	r.DB = db
 	r.Links = replication.New(replication.Options{

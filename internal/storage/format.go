@@ -159,3 +159,6 @@ func (o *Options) journalDir() string { return path.Join(o.Dir, journalDirName) 
 // DataFileName is the name of the data file, whose presence identifies a directory as an
 // environment.
 const DataFileName = dataName
+
+// DataFile returns the path of the data file of the environment in dir.
+func DataFile(dir string) string { return path.Join(dir, dataName) }

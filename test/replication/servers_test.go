@@ -40,6 +40,7 @@ type server struct {
 	cert     string   // the administrator's certificate; empty if the server is not secured
 	pid      int
 	kill     func()
+	stop     func() // shuts the server down cleanly
 }
 
 // startPlain starts an unsecured server, and creates the database Shop.
@@ -61,6 +62,13 @@ func startSecured(t *testing.T, databaseFlags ...string) *server {
 func startServer(t *testing.T, prefix []string, settings ...string) *server {
 	t.Helper()
 	s := &server{t: t, dir: t.TempDir(), prefix: prefix}
+	return s.start(settings...)
+}
+
+// start starts the server's process on its existing data directory, if it has one.
+func (s *server) start(settings ...string) *server {
+	t := s.t
+	t.Helper()
 	cmd := s.command(slices.Concat([]string{"serve", "--DataDir=data"}, settings)...)
 	log, err := os.Create(filepath.Join(s.dir, "log"))
 	must(t, err)
@@ -83,6 +91,11 @@ func startServer(t *testing.T, prefix []string, settings ...string) *server {
 		<-exited
 		_ = log.Close()
 	})
+	s.stop = func() {
+		must(t, cmd.Process.Signal(os.Interrupt))
+		<-exited
+		s.kill()
+	}
 	t.Cleanup(func() {
 		if s.kill(); t.Failed() {
 			text, _ := os.ReadFile(log.Name())

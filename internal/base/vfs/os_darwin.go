@@ -1,7 +1,9 @@
 package vfs
 
 import (
+	"fmt"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -64,3 +66,11 @@ func (w *writeThrough) writeAt(p []byte, off int64) (int, error) {
 }
 
 func (w *writeThrough) close() error { return w.file.Close() }
+
+// fileIdentity returns Info.Identity. It includes the time of the last status change, which no
+// program that copies files can preserve.
+func fileIdentity(info os.FileInfo) string {
+	st, _ := info.Sys().(*syscall.Stat_t)
+	bootID, _ := unix.Sysctl("kern.bootsessionuuid") // empty if it is unavailable
+	return fmt.Sprintf("%s %d %d %d", bootID, st.Dev, st.Ino, st.Ctimespec.Nano())
+}

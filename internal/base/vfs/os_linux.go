@@ -2,7 +2,11 @@ package vfs
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"strings"
+	"sync"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -122,3 +126,16 @@ func (w *writeThrough) writeBuffered(p []byte, off int64, n int) (int, error) {
 }
 
 func (w *writeThrough) close() error { return w.file.Close() }
+
+// fileIdentity returns Info.Identity. It includes the time of the last status change, which no
+// program that copies files can preserve.
+func fileIdentity(info os.FileInfo) string {
+	st, _ := info.Sys().(*syscall.Stat_t)
+	return fmt.Sprintf("%s %d %d %d", bootID(), st.Dev, st.Ino, st.Ctim.Nano())
+}
+
+// bootID returns a string that changes when the machine is restarted, or "" if it is unavailable.
+var bootID = sync.OnceValue(func() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(id))
+})

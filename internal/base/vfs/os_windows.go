@@ -3,7 +3,9 @@ package vfs
 import (
 	"errors"
 	"os"
+	"strconv"
 	"sync"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
@@ -175,3 +177,9 @@ func (m *windowsMapping) Close() error {
 // isShared returns false, because Windows stores permissions in access control lists, not in the
 // file mode.
 func isShared(os.FileMode) bool { return false }
+
+// fileIdentity returns Info.Identity: the creation time, which an ordinary copy does not preserve.
+func fileIdentity(info os.FileInfo) string {
+	attributes, _ := info.Sys().(*syscall.Win32FileAttributeData)
+	return strconv.FormatInt(attributes.CreationTime.Nanoseconds(), 10)
+}

@@ -68,6 +68,9 @@ type Info struct {
 	// always false in memfs, and on Windows, where modes do not reflect permissions. Files that an
 	// FS creates are not shared.
 	Shared bool
+	// Identity distinguishes a file from its copies. On Linux and macOS, it also changes when the
+	// file is overwritten or the machine is restarted. It is empty for a directory, and in memfs.
+	Identity string
 }
 
 // File is an open file.

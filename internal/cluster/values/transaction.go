@@ -55,7 +55,7 @@ type DocumentWrite struct {
 	AnyGuard   bool            `json:",omitempty"` // do not check the guard
 	SaveBefore bool            `json:",omitempty"` // save the previous version as a revision
 	// Base is the change vector that the document had on the proposing node: see
-	// docstore.ClusterTx.Base. It is nil while the cluster version is below
+	// docstore.ClusterTx.Base. It is nil in a cluster of several nodes whose version is below
 	// state.DurabilityVersion.
 	Base *string `json:",omitempty"`
 }

@@ -18,7 +18,7 @@ import (
 //
 // Every node applies such a write independently. The write adds no entry for the node to the change
 // vector, and has the time of the transaction. It is therefore identical on all replicas, and
-// causes no conflict when they replicate it. For the exception, see Store.addsEntryToClusterTx.
+// causes no conflict when they replicate it. For the exceptions, see stampClusterTxVector.
 type ClusterTx struct {
 	Index int64     // the transaction's index in the Raft log
 	ID    string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
@@ -26,7 +26,8 @@ type ClusterTx struct {
 	At    time.Time // when the transaction was proposed
 
 	// Base is the change vector of the document, or of its tombstone, on the node that proposed the
-	// transaction. It is empty if that node had neither, and nil if it was not recorded.
+	// transaction. It is empty if that node had neither, and nil if it was not recorded. It may
+	// also have the timestamp of the transaction; see Store.ClusterTxBase.
 	Base *string
 }
 
@@ -48,18 +49,17 @@ func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 // lastOrderEtag returns the highest etag of OrderTag in the transaction with this Raft index.
 func lastOrderEtag(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
-// appendClusterTxVector appends the change vector of a write in clusterTx. previous is the vector
-// of the version that the write replaces, and may be empty.
-func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, error) {
-	v, err := changevector.Parse(string(previous))
+// stampClusterTxVector sets the change vector of a write in a cluster-wide transaction.
+func (w *write) stampClusterTxVector() {
+	v, err := changevector.Parse(string(w.oldVector))
 	if err != nil {
-		return dst, fmt.Errorf("stored change vector %q: %w", previous, err)
+		w.err = fmt.Errorf("stored change vector %q: %w", w.oldVector, err)
+		return
 	}
-	v = v.With(ClusterTxTag, clusterTx.Index, clusterTx.ID)
-	if clusterTx.Nth > 0 {
-		v = v.With(OrderTag, clusterTx.Index*ClusterTxWritesMax+int64(clusterTx.Nth), clusterTx.ID)
+	if w.store.addsEntryToClusterTx() || w.clusterTx.replacesUnseenTransaction(v) {
+		v = v.With(w.store.tag, w.state.etag, w.store.WriterID())
 	}
-	return append(dst, v.String()...), nil
+	w.vector = changevector.Merge(v, w.clusterTx.commonEntries()).AppendText(w.vector)
 }
 
 // addsEntryToClusterTx reports whether cluster-wide writes also get this replica's entry in their
@@ -83,9 +83,10 @@ func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
 	applied := previous.Etag(ClusterTxTag, clusterTx.ID)
-	// A transaction of this cluster has ForeignRaftTag if it came back through another group. A
-	// sole replica ignores such an entry, which may be from before a rollback of its Raft log.
-	if !s.addsEntryToClusterTx() {
+	// A transaction of this cluster has ForeignRaftTag if it came back through another group. Such
+	// an entry may be from before a rollback of the Raft log, in which case the version lacks the
+	// timestamp of clusterTx. A sole replica always applies a transaction before it can come back.
+	if !s.addsEntryToClusterTx() && timestampOf(previous) >= timestampOf(clusterTx.commonEntries()) {
 		applied = max(applied, previous.Etag(changevector.ForeignRaftTag, clusterTx.ID))
 	}
 	return err == nil && applied >= clusterTx.Index, errors.Join(err, w.finish())
@@ -98,9 +99,9 @@ func (s *Store) DeleteInClusterTx(tx *storage.WriteTx, id string, clusterTx Clus
 	return w.delete()
 }
 
-// CurrentVector returns the change vector of a document or of its tombstone, for ClusterTx.Base. It
+// currentVector returns the change vector of a document or of its tombstone, for ClusterTx.Base. It
 // returns nil if there is neither.
-func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, error) {
+func (s *Store) currentVector(tx storage.Tx, id string) (changevector.Vector, error) {
 	key := appendFolded(nil, id)
 	row, ok, err := s.documents.Get(tx, key)
 	if err == nil && !ok {

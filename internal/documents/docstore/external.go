@@ -113,7 +113,8 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 
 // clusterTxRanks returns values that order two change vectors by their cluster-wide transactions.
 // The log indexes of different clusters cannot be compared, but their sum grows with each
-// transaction and is the same in all groups.
+// transaction and is the same in all groups. The sum includes the timestamp of the last transaction,
+// if it has one, so the later of two such transactions normally wins.
 //
 // A restored database also has indexes of two logs, and the original's may be higher. But builds
 // before cluster version 6 compare only the highest index, and all replicas must pick the same

@@ -84,6 +84,7 @@ func mergeVectorTexts(a, b string) string {
 // replica that missed the delete would look new, and bring the missing document back.
 func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 	origin, err := changevector.Parse(o.Vector)
+	origin = slices.DeleteFunc(origin, IsTimestamp)
 	if err != nil || len(origin) == 0 || origin.HasExternalTag() {
 		return vector
 	}
@@ -149,19 +150,22 @@ func (w *write) stampOrigin() {
 
 // clusterTxOrigin returns the origin of a cluster-wide write. The origin names only the
 // transaction, because the write's change vector also has the entries of the version that it
-// replaces, which can differ between replicas. It is zero if that version has no ordinary writes.
+// replaces, which can differ between replicas. It is zero if the vector has no ordinary writes.
 func (w *write) clusterTxOrigin() Origin {
-	if w.store.addsEntryToClusterTx() || len(ordinaryWrites(string(w.oldVector))) == 0 {
+	if w.store.addsEntryToClusterTx() || len(ordinaryWrites(string(w.vector))) == 0 {
 		return Origin{}
 	}
 	vector := changevector.Vector{}.With(ClusterTxTag, w.clusterTx.Index, w.clusterTx.ID)
+	if timestamp := timestampOf(w.clusterTx.commonEntries()); timestamp != 0 {
+		vector = vector.With(changevector.ForeignRaftTag, timestamp, timestampID)
+	}
 	return Origin{Vector: vector.String(), Ticks: timeToTicks(w.at)}
 }
 
 // ordinaryWrites parses a change vector, and omits this cluster's cluster-wide transactions.
 func ordinaryWrites(text string) changevector.Vector {
 	v, _ := changevector.Parse(text)
-	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == ClusterTxTag || e.Tag == OrderTag })
+	return slices.DeleteFunc(v, IsClusterTxEntry)
 }
 
 // resolutionOrigin returns the origin of the server's resolution of a conflict: the origin of the

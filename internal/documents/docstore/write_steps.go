@@ -219,13 +219,7 @@ func (w *write) stampVector() {
 		}
 		return
 	}
-	previous := w.oldVector
-	if w.store.addsEntryToClusterTx() {
-		if previous, w.err = w.store.appendVector(nil, previous, w.state.etag); w.err != nil {
-			return
-		}
-	}
-	w.vector, w.err = appendClusterTxVector(w.vector, previous, w.clusterTx)
+	w.stampClusterTxVector()
 	w.at = w.clusterTx.At
 	w.newFlags |= FromClusterTransaction
 }

@@ -296,6 +296,6 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 // transactions.
 func (g *Guards) withoutClusterTx(v changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
-		return e.DatabaseID == g.clusterTxID && (e.Tag == docstore.ClusterTxTag || e.Tag == docstore.OrderTag)
+		return docstore.IsTimestamp(e) || docstore.IsClusterTxEntry(e) && e.DatabaseID == g.clusterTxID
 	})
 }

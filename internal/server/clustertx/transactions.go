@@ -7,7 +7,6 @@ import (
 	"iter"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -46,13 +45,8 @@ func (s *Service) Transact(
 			return cluster.Result{}, nil, err
 		}
 	}
-	if s.cluster.State().ClusterVersion() >= state.DurabilityVersion && len(cmd.Documents) > 0 {
-		// If the database is unavailable on this node, that is reported after the commit.
-		if db, err := s.node.Database(ctx, cmd.Name); err == nil {
-			if err := setBaseVectors(db, cmd.Documents, loadedVectors); err != nil {
-				return cluster.Result{}, nil, err
-			}
-		}
+	if err := s.setBaseVectors(ctx, &cmd, loadedVectors); err != nil {
+		return cluster.Result{}, nil, err
 	}
 	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
 	if err != nil {
@@ -114,21 +108,32 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	return nil
 }
 
-// setBaseVectors sets the Base of each write (see docstore.ClusterTx.Base) to the merge of two
-// change vectors: the document's current vector on this node, and the vector with which the caller
-// loaded the document.
-func setBaseVectors(db *database.DB, writes []values.DocumentWrite, loadedVectors []string) error {
+// setBaseVectors sets the Base of each write (see docstore.Store.ClusterTxBase). It does nothing if
+// other nodes may run a build that ignores Base, because all replicas must write the same version.
+func (s *Service) setBaseVectors(ctx context.Context, cmd *values.Transaction, loadedVectors []string) error {
+	st := s.cluster.State()
+	record, ok := st.Database(cmd.Name)
+	if !ok || len(cmd.Documents) == 0 || st.ClusterVersion() < state.DurabilityVersion && !s.cluster.IsAlone() {
+		return nil
+	}
+	db, err := s.node.Database(ctx, cmd.Name)
+	if err != nil {
+		return nil // Transact reports after the commit that the database is unavailable.
+	}
+	now := s.now()
 	return db.View(func(tx *storage.ReadTx) error {
-		for i := range writes {
-			base, err := db.Store().CurrentVector(tx, writes[i].ID)
+		for i := range cmd.Documents {
+			write := &cmd.Documents[i]
+			proposal := docstore.ClusterTxProposal{DocumentID: write.ID, ClusterTxID: record.Topology.ClusterTransactionID, At: now}
+			if i < len(loadedVectors) {
+				proposal.LoadedVector = loadedVectors[i]
+			}
+			base, err := db.Store().ClusterTxBase(tx, proposal)
 			if err != nil {
 				return err
 			}
-			if i < len(loadedVectors) {
-				loaded, _ := changevector.Parse(loadedVectors[i]) // an invalid change vector adds nothing
-				base = changevector.Merge(base, loaded)
-			}
-			writes[i].Base = new(base.String())
+			write.Base = new(base.String())
+			tx.ReleasePages()
 		}
 		return nil
 	})

@@ -123,7 +123,7 @@ func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 		return nil, err
 	}
 	authored, err := store.AuthoredVector(tx)
-	isReplicaEntry := func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag }
+	isReplicaEntry := func(e changevector.Entry) bool { return !docstore.IsClusterTxEntry(e) }
 	return changevector.Merge(known, slices.DeleteFunc(authored, isReplicaEntry)), err
 }
 

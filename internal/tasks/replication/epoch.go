@@ -18,6 +18,10 @@ type EpochOptions struct {
 	// IsNew means that the replica was created while this process ran. If its files contain no
 	// write of its own, it cannot have lost any writes.
 	IsNew bool
+	// MayBeRestored means that the files were not closed cleanly, or were copied since. The replica
+	// then starts an epoch even if its peers confirm the files: the peers may have been restored
+	// too, to a time before the database had an external destination.
+	MayBeRestored bool
 	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores how
 	// far it has received them, such as the destination of an ETL task. Such a system cannot be
 	// asked whether it is ahead of the files, so the replica then starts an epoch. It may be nil.
@@ -34,10 +38,10 @@ type EpochOptions struct {
 // continues its last epoch. If its files were rolled back, continuing would reuse etags that other
 // databases have already seen, and they would skip the new writes.
 //
-// The files cannot show whether they were rolled back; only the other replicas, the peers, can. The
-// replica continues its epoch if every peer has confirmed that it has received nothing newer than
-// the files. Databases outside the group cannot all be asked, so external replication causes a new
-// epoch in the cases that externalState.needsEpoch describes.
+// The files cannot prove that they are current; only the other replicas, the peers, can. The
+// replica continues its epoch if it was closed cleanly, and every peer has confirmed that it has
+// received nothing newer than the files. Databases outside the group cannot all be asked, so
+// external replication causes a new epoch in the cases that externalState.needsEpoch describes.
 type epochGuard struct {
 	set        *Set
 	etagAtOpen int64 // the last etag when the database was opened
@@ -105,7 +109,7 @@ func newEpochGuard(s *Set) *epochGuard {
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	opts := &g.set.opts
 	peers := g.set.linkedReplicas()
-	hasUnverifiableReaders := g.set.external.needsEpoch(len(peers) > 0)
+	hasUnverifiableReaders := opts.Epochs.MayBeRestored || g.set.external.needsEpoch(len(peers) > 0)
 	if opts.Epochs.HasUnverifiableReaders != nil && opts.Epochs.HasUnverifiableReaders() {
 		hasUnverifiableReaders = true
 	}
@@ -127,7 +131,7 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 		return docstore.Epoch{}, false
 	}
 	epoch := g.newEpochLocked()
-	opts.Logger.Info("started a new epoch because not all peers have confirmed the replica's last etag",
+	opts.Logger.Info("started a new epoch because a rollback of the replica's files cannot be ruled out",
 		"db", opts.DB.Name(), "epoch", epoch.ID, "last_etag", g.etagAtOpen)
 	return epoch, true
 }

@@ -2,6 +2,7 @@ package replication_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 func mustParse(t *testing.T, text string) jsondoc.Doc {
@@ -23,6 +25,118 @@ func mustParse(t *testing.T, text string) jsondoc.Doc {
 func (g *group) applyClusterTx(replicaIndex int, raftIndex int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
 	g.replicas[replicaIndex].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: raftIndex, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: writes})
+}
+
+// proposeClusterTx returns a put with the Base that the first replica would give it.
+func (g *group) proposeClusterTx(id, value string) database.ClusterTxWrite {
+	g.t.Helper()
+	db := g.replicas[0].db
+	write := database.ClusterTxWrite{ID: id, Data: mustParse(g.t, `{"v":"`+value+`"}`)}
+	must(g.t, db.View(func(tx *storage.ReadTx) error {
+		proposal := docstore.ClusterTxProposal{DocumentID: id, ClusterTxID: replicaID(g.idBase + 200), At: time.Now()}
+		base, err := db.Store().ClusterTxBase(tx, proposal)
+		write.Base = new(base.String())
+		return err
+	}))
+	return write
+}
+
+// commitClusterTx applies a write on all replicas, and lets replication settle.
+func (g *group) commitClusterTx(raftIndex int64, write database.ClusterTxWrite) {
+	g.t.Helper()
+	for i := range g.replicas {
+		g.applyClusterTx(i, raftIndex, write)
+	}
+	settle()
+}
+
+// wantValue checks the field v of a document on all replicas of all groups.
+func (env *testEnv) wantValue(id, value string) {
+	env.t.Helper()
+	for i, g := range env.groups {
+		for _, r := range g.replicas {
+			if _, got := r.document(env.t, id); got != `{"v":"`+value+`"}` {
+				env.t.Errorf("%s on node %s of group %d = %s, want v = %q", id, r.tag, i, got, value)
+			}
+		}
+	}
+}
+
+// All nodes of a cluster are rolled back together with their Raft logs. The last lost transaction
+// has the index 12.
+func TestExchange_ClusterTxWinsAfterRollbackOfAllNodes(t *testing.T) {
+	run := func(env *testEnv, replicas int, reusedIndex int64, isTwoWay bool) {
+		x, y := env.addGroup(replicas), env.addGroup(1)
+		env.addReplication(x, y).connect(0, 0)
+		if isTwoWay {
+			env.addReplication(y, x).connect(0, 0)
+		}
+		x.commitClusterTx(7, x.proposeClusterTx("docs/1", "first"))
+		var rollbacks []func()
+		for _, r := range x.replicas {
+			snapshot := r.snapshot()
+			rollbacks = append(rollbacks, func() { x.rollBack(r, snapshot) })
+		}
+		x.commitClusterTx(11, x.proposeClusterTx("docs/2", "lost"))
+		x.commitClusterTx(12, x.proposeClusterTx("docs/1", "lost"))
+		env.disconnectAll()
+		x.network.Cut("A")
+		for _, rollBack := range slices.Backward(rollbacks) {
+			rollBack()
+		}
+		x.network.Heal("A")
+
+		x.commitClusterTx(reusedIndex, x.proposeClusterTx("docs/1", "new"))
+		for _, task := range env.tasks {
+			task.connect(0, 0)
+		}
+		settle()
+		env.wantValue("docs/1", "new")
+		if isTwoWay {
+			env.wantValue("docs/2", "lost")
+		}
+		x.commitClusterTx(reusedIndex+1, x.proposeClusterTx("docs/2", "new"))
+		env.wantValue("docs/2", "new")
+	}
+	for _, replicas := range []int{1, 2} {
+		for _, reusedIndex := range []int64{8, 12, 20} {
+			for _, isTwoWay := range []bool{false, true} {
+				t.Run(fmt.Sprintf("replicas=%d,index=%d,two-way=%v", replicas, reusedIndex, isTwoWay), func(t *testing.T) {
+					withEnv(t, func(env *testEnv) { run(env, replicas, reusedIndex, isTwoWay) })
+				})
+			}
+		}
+	}
+}
+
+// One replica has a transaction of another cluster when it applies a transaction of its own
+// cluster. The other replica gets the two in the opposite order.
+func TestExchange_ClusterTxsOfTwoClustersConvergeInEitherOrder(t *testing.T) {
+	for _, proposerHasSeenIt := range []bool{false, true} {
+		t.Run(fmt.Sprint("seen=", proposerHasSeenIt), func(t *testing.T) {
+			withEnv(t, func(env *testEnv) {
+				x, y := env.addGroup(2), env.addGroup(1)
+				x.network.Cut("B")
+				inbound := env.addReplication(y, x).connect(0, 0)
+				write := x.proposeClusterTx("docs/1", "local")
+				settle()
+				y.commitClusterTx(1<<32, y.proposeClusterTx("docs/1", "foreign"))
+				if proposerHasSeenIt {
+					write = x.proposeClusterTx("docs/1", "local")
+				}
+				x.applyClusterTx(1, 9, write)
+				x.applyClusterTx(0, 9, write)
+				inbound.disconnect()
+				inbound.connect(0, 1)
+				settle()
+				x.network.Heal("B")
+				env.addReplication(x, y).connect(0, 0)
+				settle()
+				settle()
+				env.wantValue("docs/1", "local")
+			})
+		})
+	}
 }
 
 // A partitioned node receives a later version of a document from outside the group, before it

@@ -167,11 +167,11 @@ func (x *exchange) readFurthest() (etag int64, err error) {
 // in this replica's feed, through any task.
 //
 // If the only replica of a group is rolled back to files from before its first external replication
-// task was created, those files show no sign of a destination. The replica therefore continues its
-// epoch, and reuses etags that the destination has received. At the next session in either
-// direction, the destination reports a position that this process has not sent. The replica then
-// forks (see fork.go) at the etag that its files had when they were opened, and verifyExternal
-// returns errForked.
+// task was created, those files show no sign of a destination. Unless EpochOptions.MayBeRestored
+// reveals the rollback, the replica continues its epoch, and reuses etags that the destination has
+// received. At the next session in either direction, the destination reports a position that this
+// process has not sent. The replica then forks (see fork.go) at the etag that its files had when
+// they were opened, and verifyExternal returns errForked.
 //
 // The check applies only while the replica continues the epoch of its files, and a fork starts a
 // new epoch. A destination that reports false positions can therefore cause only one fork while the

@@ -183,7 +183,7 @@ func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
 // transaction (see cluster_tx.go).
 func (r *reader) mustSendDirectly(v, peerKnown changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isLocalEntry(e) && !peerKnown.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(peerKnown, v)
+	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v.Local()) && !docstore.Contains(peerKnown, v)
 }
 
 // isLocalEntry reports whether e counts what this replica has written or received from outside the
@@ -195,7 +195,7 @@ func (r *reader) isLocalEntry(e changevector.Entry) bool {
 
 // isClusterTxOnly reports whether v has only entries of cluster-wide transactions.
 func isClusterTxOnly(v changevector.Vector) bool {
-	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag })
+	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return !docstore.IsClusterTxEntry(e) })
 }
 
 // isHiLo reports whether a change is a HiLo document, which records the ranges of IDs that were

@@ -179,7 +179,7 @@ func testReadBack(d *disk) {
 	d.wantAnyError(err)
 	info, err := d.Stat(d.path("file"))
 	d.must(err)
-	d.wantEqual(info, vfs.Info{SizeBytes: 12})
+	d.wantEqual(info, vfs.Info{SizeBytes: 12, Identity: info.Identity})
 }
 
 func testReadOnly(d *disk) {

@@ -1,0 +1,110 @@
+package docstore
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// A Raft index orders only the transactions of one log. A document can also have transactions of
+// other logs: those of another cluster, of the database whose backup was restored, or of this log
+// before all nodes were rolled back. This file orders a new transaction after those
+// (docs/adr/0115).
+//
+// The proposing node adds a timestamp entry to ClusterTx.Base, and every replica copies it into the
+// change vector. The entry looks like a transaction of a foreign log whose indexes are Unix
+// microseconds. It therefore makes the write new to every other database, even if its Raft index
+// was used before, and it dominates the sum by which transactions are ranked (see clusterTxRanks).
+// Like every foreign entry, it does not count for the progress of replication within the group.
+
+// timestampID is the database ID of the timestamp entry. All databases use the same ID, so a change
+// vector has at most one such entry.
+const timestampID = "ClusterTxTimestampAAAA"
+
+// timestampMax is the highest etag that external replication accepts.
+const timestampMax = 1<<52 - 1
+
+// IsTimestamp reports whether e is the timestamp of a cluster-wide transaction.
+func IsTimestamp(e changevector.Entry) bool {
+	return e.Tag == changevector.ForeignRaftTag && e.DatabaseID == timestampID
+}
+
+// IsClusterTxEntry reports whether e is of a kind that a cluster-wide transaction adds to change
+// vectors.
+func IsClusterTxEntry(e changevector.Entry) bool {
+	return e.Tag == ClusterTxTag || e.Tag == OrderTag || IsTimestamp(e)
+}
+
+func timestampOf(v changevector.Vector) int64 {
+	return v.Etag(changevector.ForeignRaftTag, timestampID)
+}
+
+// isFromOtherLog reports whether e is a timestamp, or a transaction that the log with the given
+// ClusterTx.ID has not delivered.
+func isFromOtherLog(e changevector.Entry, clusterTxID string) bool {
+	return e.Tag == changevector.ForeignRaftTag || e.Tag == ClusterTxTag && e.DatabaseID != clusterTxID
+}
+
+// otherLogEntries returns a new vector with the entries of v for which isFromOtherLog is true.
+func otherLogEntries(v changevector.Vector, clusterTxID string) changevector.Vector {
+	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return !isFromOtherLog(e, clusterTxID) })
+}
+
+// ClusterTxProposal describes a write that this node is about to propose in a cluster-wide
+// transaction.
+type ClusterTxProposal struct {
+	DocumentID   string
+	LoadedVector string // the change vector with which the client loaded the document, if any
+	ClusterTxID  string // as in ClusterTx.ID
+	At           time.Time
+}
+
+// ClusterTxBase returns the ClusterTx.Base for a write: the merge of the stored and the loaded
+// change vector. It adds a timestamp if the write may have to be ordered after a transaction of
+// another log. That is the case if the document has such a transaction, if the database replicates
+// externally, or if this replica has ever started an epoch, and so may have been rolled back.
+func (s *Store) ClusterTxBase(tx storage.Tx, p ClusterTxProposal) (changevector.Vector, error) {
+	stored, err := s.currentVector(tx, p.DocumentID)
+	if err != nil {
+		return nil, err
+	}
+	// The entries of other logs become part of the stored change vector, so a client must not be
+	// able to choose them. An invalid change vector adds nothing.
+	loaded, _ := changevector.Parse(p.LoadedVector)
+	loaded = slices.DeleteFunc(loaded, func(e changevector.Entry) bool { return isFromOtherLog(e, p.ClusterTxID) })
+	base := changevector.Merge(stored, loaded)
+	if len(otherLogEntries(stored, p.ClusterTxID)) == 0 && !s.external.Load() && s.WriterID() == s.databaseID {
+		return base, nil
+	}
+	timestamp := min(max(p.At.UnixMicro(), timestampOf(stored)+1), timestampMax)
+	return base.With(changevector.ForeignRaftTag, timestamp, timestampID), nil
+}
+
+// commonEntries returns the entries that the write has on every replica, whichever version it
+// replaces there: its own entries, and the entries of other logs in Base. The write thus outranks
+// every version that its proposer had seen, even on a replica that receives that version later.
+func (c *ClusterTx) commonEntries() changevector.Vector {
+	var v changevector.Vector
+	if c.Base != nil {
+		base, _ := changevector.Parse(*c.Base) // ClusterTxBase has produced it
+		v = otherLogEntries(base, c.ID)
+	}
+	v = v.With(ClusterTxTag, c.Index, c.ID)
+	if c.Nth > 0 {
+		v = v.With(OrderTag, c.Index*ClusterTxWritesMax+int64(c.Nth), c.ID)
+	}
+	return v
+}
+
+// replacesUnseenTransaction reports whether previous, the change vector of the version that the
+// write replaces on this replica, has an entry of another log that the proposer had not seen.
+//
+// A replica that receives that version after the transaction may rank it higher, and keep its body
+// under the merged change vector. This replica would store the transaction's body under the same
+// vector, and the two would never converge. It therefore adds its own entry, so that its result
+// replaces the other.
+func (c *ClusterTx) replacesUnseenTransaction(previous changevector.Vector) bool {
+	return c.Base != nil && !includesWrites(c.commonEntries(), otherLogEntries(previous, c.ID))
+}
