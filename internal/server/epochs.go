@@ -1,6 +1,8 @@
 package server
 
 import (
+	"context"
+	"errors"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -43,10 +45,21 @@ func readShutdownMarker(fsys vfs.FS, dir string) shutdownMarker {
 	return shutdownMarker{fs: fsys, dir: dir, wasClean: shutdown.IsClean(fsys, dir)}
 }
 
-// markOpen must be called before the first write to db.
-func (m *shutdownMarker) markOpen(db *database.DB) error {
-	_, m.writerID = db.Store().LastWriter()
-	return shutdown.MarkOpen(m.fs, m.dir)
+// prepareEpoch runs after db was opened and before its first write. It only logs failures, because
+// the database must open even on a full disk.
+func (r *localReplica) prepareEpoch(ctx context.Context, s *Server, db *database.DB) {
+	_, r.marker.writerID = db.Store().LastWriter()
+	err := shutdown.MarkOpen(r.marker.fs, r.marker.dir)
+	if !r.marker.wasClean {
+		// The writes of the next epoch may later conflict with lost writes, so a single server
+		// needs the cluster version at which documents store their origins (ADR 0105).
+		ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+		defer cancel()
+		err = errors.Join(err, s.cluster.PreferVersion(ctx, state.DurabilityVersion))
+	}
+	if err != nil && ctx.Err() == nil {
+		s.log.Warn("failed to protect the database against a rollback of its files", "db", r.Record.Name, "err", err)
+	}
 }
 
 // markClosed is called after db was closed without an error. Files that may have been restored are

@@ -262,10 +262,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		}
 		return
 	}
-	// The database must open even if the marker cannot be written, as on a full disk.
-	if err := r.marker.markOpen(db); err != nil {
-		s.log.Warn("failed to reset the shutdown marker", "db", r.Record.Name, "err", err)
-	}
+	r.prepareEpoch(ctx, s, db)
 	r.DB = db
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,

@@ -38,8 +38,13 @@ func (s *server) writeEveryKind(value string, delta int) {
 	s.put(value, "ordinary", value)
 	s.request("POST", "bulk_docs?disableAtomicDocumentWrites=true",
 		`{"TransactionMode":"ClusterWide","Commands":[{"Type":"PUT","Id":"cluster-wide","Document":{"Value":"`+value+`"}}]}`)
+	s.increment("ordinary", delta)
+}
+
+func (s *server) increment(id string, delta int) {
+	s.t.Helper()
 	s.request("POST", "counters", fmt.Sprintf(
-		`{"Documents":[{"DocumentId":"ordinary","Operations":[{"Type":"Increment","CounterName":"likes","Delta":%d}]}]}`, delta))
+		`{"Documents":[{"DocumentId":%q,"Operations":[{"Type":"Increment","CounterName":"likes","Delta":%d}]}]}`, id, delta))
 }
 
 // The restored files show no sign that changes have ever left the server. Clients write, and the
@@ -55,7 +60,7 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 	for range 3 {
 		a.writeEveryKind("lost", 10)
 	}
-	a.put("lost", "marker")
+	a.put("lost", "first", "marker")
 	b.awaitValue("lost", "marker")
 
 	a.kill()
@@ -68,13 +73,14 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 	a.stop() // A clean shutdown without a write must not make the files look current.
 	a.restart()
 	a.writeEveryKind("new", 100)
+	a.increment("first", 1) // A new counter must not bring back the old body.
 	a.stop()
 	a.restart()
 
 	a.run("replication", "add", a.shopURL, b.shopURL)
 	b.run("replication", "add", b.shopURL, a.shopURL)
 	for _, s := range []*server{b, a} {
-		s.awaitValue("lost", "lost", "marker")
+		s.awaitValue("lost", "lost", "first", "marker")
 		s.awaitValue("new", "new", "ordinary", "cluster-wide")
 		outside.Await(t, "the counter has the increments of both histories", func() error {
 			if got := s.request("GET", "counters?docId=ordinary", ""); !strings.Contains(got, `"TotalValue":131`) {

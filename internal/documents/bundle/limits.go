@@ -11,14 +11,15 @@ const (
 
 // Limits on changes from outside the group.
 const (
-	// ExternalVectorBytesMax limits the change vector of a document to about 40 writing replicas.
-	// Revisions are indexed by their change vector, and the index key must also have space for this
-	// group's entries.
-	ExternalVectorBytesMax = 1536
+	// ExternalVectorBytesMax limits the change vector of a document, which is also sent as an HTTP
+	// header; Node.js accepts 16 KiB of headers. A replica takes up to 230 bytes once it has written
+	// in changevector.EpochsMax epochs, and three times as much in its own group, so at least 40
+	// replicas can write a document.
+	ExternalVectorBytesMax = 14 << 10
 	// ExternalEntriesMax limits the entries in the change vector of a counter or time series row.
-	// Each database that writes the row takes two entries, so about 500 can write it. The limit is
-	// low enough that a vector stays far below changevector.EntriesMax even after replicas of this
-	// group have merged their versions of the row.
+	// Each database that writes the row takes two entries, and up to four more for its epochs. The
+	// limit is low enough that a vector stays far below changevector.EntriesMax even after replicas
+	// of this group have merged their versions of the row.
 	ExternalEntriesMax = 1000
 	// externalEtagMax is higher than any real etag, yet low enough that the etags of a vector can
 	// be summed without overflow.

@@ -63,8 +63,7 @@ type ClusterTxProposal struct {
 
 // ClusterTxBase returns the ClusterTx.Base for a write: the merge of the stored and the loaded
 // change vector. It adds a timestamp if the write may have to be ordered after a transaction of
-// another log. That is the case if the document has such a transaction, if the database replicates
-// externally, or if this replica has ever started an epoch, and so may have been rolled back.
+// another log: if the document has such a transaction, or if mayHaveOtherHistory is true.
 func (s *Store) ClusterTxBase(tx storage.Tx, p ClusterTxProposal) (changevector.Vector, error) {
 	stored, err := s.currentVector(tx, p.DocumentID)
 	if err != nil {
@@ -75,11 +74,31 @@ func (s *Store) ClusterTxBase(tx storage.Tx, p ClusterTxProposal) (changevector.
 	loaded, _ := changevector.Parse(p.LoadedVector)
 	loaded = slices.DeleteFunc(loaded, func(e changevector.Entry) bool { return isFromOtherLog(e, p.ClusterTxID) })
 	base := changevector.Merge(stored, loaded)
-	if len(otherLogEntries(stored, p.ClusterTxID)) == 0 && !s.external.Load() && s.WriterID() == s.databaseID {
-		return base, nil
+	if len(otherLogEntries(stored, p.ClusterTxID)) == 0 {
+		if needed, err := s.mayHaveOtherHistory(tx, p.ClusterTxID); err != nil || !needed {
+			return base, err
+		}
 	}
 	timestamp := min(max(p.At.UnixMicro(), timestampOf(stored)+1), timestampMax)
 	return base.With(changevector.ForeignRaftTag, timestamp, timestampID), nil
+}
+
+// mayHaveOtherHistory reports whether another database may have transactions on these documents
+// that this log lacks. That is the case if the database replicates externally, if it was restored
+// from a backup, or if this replica has ever started an epoch, and so may have been rolled back.
+func (s *Store) mayHaveOtherHistory(tx storage.Tx, clusterTxID string) (bool, error) {
+	if s.external.Load() || s.WriterID() != s.databaseID {
+		return true, nil
+	}
+	st, err := readState(tx)
+	if err != nil {
+		return false, err
+	}
+	if len(st.vector) > 0 && !s.isOwnVector(st.vector, s.databaseID) { // another replica has written in these files
+		return true, nil
+	}
+	known, err := loadVector(tx, knownKey)
+	return len(otherLogEntries(known, clusterTxID)) > 0, err
 }
 
 // commonEntries returns the entries that the write has on every replica, whichever version it

@@ -158,7 +158,8 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, lowerID, vectorText []byte)
 	}
 	// If the version has no writes of this group, the stored change vector starts with the
 	// version's text.
-	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) {
+	prefix := version.AppendText(nil)
+	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, prefix[:min(len(prefix), table.IntactPrefixBytes)]) {
 		if err != nil {
 			return nil, false, err
 		}

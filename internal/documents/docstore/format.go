@@ -132,7 +132,7 @@ func newRevisionsTable() *table.Table {
 		Indexes: []table.Index{
 			{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true},
 			{Name: collectionIndex, Fields: []int{fieldCollectionKey, fieldEtag}, Unique: true},
-			{Name: vectorIndex, Fields: []int{fieldVector}},
+			{Name: vectorIndex, Fields: []int{fieldVector}, HashLongKeys: true},
 		},
 	})
 }

@@ -32,10 +32,6 @@ const (
 	// before it gives up. A revision that it misses for this reason may be stored twice.
 	olderRevisionsMax = 32
 
-	// revisionVectorBytesMax is the longest change vector that is certain to fit into a key of
-	// vectorIndex, by which revisions are looked up.
-	revisionVectorBytesMax = 2000
-
 	// namesMax limits the cached collection names. Further names are allocated each time a document
 	// is read.
 	namesMax = 1024

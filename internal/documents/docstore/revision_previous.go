@@ -71,9 +71,6 @@ func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, erro
 // isSavedOrRemoved reports whether the document's revision with the given change vector exists or
 // was explicitly removed.
 func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (found bool) {
-	if len(vector) > revisionVectorBytesMax && changevector.IsReceived(vector) {
-		return true // skip the revision: its vector is too long to index, and an error would stop replication
-	}
 	if _, found, w.err = w.store.findRevision(w.tx, w.key, vector); !found && w.err == nil {
 		found, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
 	}

@@ -1,6 +1,10 @@
 package table
 
-import "github.com/rookerydb/rookery/internal/storage/table/row"
+import (
+	"crypto/sha256"
+
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+)
 
 // Limits of rows and keys.
 const (
@@ -9,6 +13,8 @@ const (
 	// KeyBytesMax limits the key of any index, including the row ID appended in a non-unique index.
 	// Longer keys do not fit in a tree page.
 	KeyBytesMax = 2024
+	// IntactPrefixBytes is how much of a long key an index with HashLongKeys stores unchanged.
+	IntactPrefixBytes = KeyBytesMax - rowIDBytes - sha256.Size
 	// scratchBytesMax limits the row buffer that a table keeps between puts. A larger buffer is
 	// released after use.
 	scratchBytesMax = 1 << 20

@@ -136,8 +136,12 @@ func (t *Table) badRowIDError(ix *index, key []byte) error {
 // appendKey appends row's key in ix to dst, without the row ID that follows it in a non-unique
 // index.
 func (ix *index) appendKey(dst []byte, row *Row) []byte {
+	start := len(dst)
 	for _, f := range ix.Fields {
 		dst = append(dst, row.Field(f)...)
+	}
+	if ix.HashLongKeys {
+		dst = append(dst[:start], ix.storedKey(dst[start:])...)
 	}
 	return dst
 }

@@ -24,6 +24,7 @@ func (t *Table) Ascend(tx storage.Tx, index string, startKey []byte) iter.Seq2[R
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
 	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.Uint64, "table %q: AscendPrefix with the Uint64 index %q", t.schema.Name, index)
+	prefix = ix.storedKey(prefix)
 	return t.scan(tx, ix, scanSpec{startKey: prefix, prefix: prefix})
 }
 

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -40,6 +41,10 @@ type Index struct {
 	// Unique rejects a second row with the same key. In a non-unique index, the row ID is appended
 	// to the key, so rows with equal keys are ordered by ID.
 	Unique bool
+	// HashLongKeys accepts keys of any length. A key that is too long for a tree is stored as its
+	// first IntactPrefixBytes, followed by a hash of the whole key. AscendPrefix finds it by a
+	// prefix of at most that length, or by the whole key.
+	HashLongKeys bool
 }
 
 // index is an Index together with derived data that Put needs.
@@ -66,6 +71,15 @@ func (t *Table) impliesUnique(def Index) bool {
 // allowsDuplicates reports whether the index is non-unique, in which case the row ID is appended to
 // each key.
 func (ix *index) allowsDuplicates() bool { return !ix.Unique && !ix.Uint64 }
+
+// storedKey returns the form in which ix stores key; see Index.HashLongKeys. It does not modify key.
+func (ix *index) storedKey(key []byte) []byte {
+	if !ix.HashLongKeys || len(key) <= IntactPrefixBytes+sha256.Size {
+		return key
+	}
+	hash := sha256.Sum256(key)
+	return slices.Concat(key[:IntactPrefixBytes], hash[:])
+}
 
 // newIndex validates def and derives the name of its tree.
 func newIndex(s Schema, def Index) index {

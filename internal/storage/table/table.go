@@ -190,6 +190,7 @@ func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 		}
 		key = w.keyBuf[start:len(w.keyBuf):len(w.keyBuf)]
 	}
+	key = ix.storedKey(key)
 	limit := KeyBytesMax
 	if ix.allowsDuplicates() {
 		limit -= rowIDBytes

@@ -27,7 +27,7 @@ type destination struct {
 	// merged into one change vector.
 	Marks string `json:",omitempty"`
 	// Received is like Marks, but is taken from the batches that the destination has sent here over
-	// other links.
+	// other links, and from what its replicas have reported about each other.
 	Received string `json:",omitempty"`
 	// Rollbacks counts how often the destination was found to have lost changes. Streams, Marks and
 	// Received are reset each time.

@@ -109,7 +109,7 @@ func newEpochGuard(s *Set) *epochGuard {
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	opts := &g.set.opts
 	peers := g.set.linkedReplicas()
-	hasUnverifiableReaders := opts.Epochs.MayBeRestored || g.set.external.needsEpoch(len(peers) > 0)
+	hasUnverifiableReaders := opts.Epochs.MayBeRestored || g.set.external.needsEpoch()
 	if opts.Epochs.HasUnverifiableReaders != nil && opts.Epochs.HasUnverifiableReaders() {
 		hasUnverifiableReaders = true
 	}

@@ -26,6 +26,7 @@ type importer struct {
 	// depends on the task, the sending replica and the paths.
 	positionKey string
 	ack         externalAck
+	groupMark   string // the last externalAck.GroupMark that was sent
 	// unreplicated holds the positions in the sender's feed whose changes this replica has stored,
 	// but no second replica of this group has yet. It keeps at most two: the newest, and the
 	// oldest, so that the safe position (externalAck.Safe) advances even while batches keep
@@ -69,6 +70,8 @@ func (im *importer) run(ctx context.Context) error {
 		im.ack = externalAck{Stored: at.Own, Furthest: furthest, IsEmpty: len(ids) == 0}
 		return err
 	})
+	ticker := time.NewTicker(progressInterval)
+	defer ticker.Stop()
 	for needsAck := true; err == nil; {
 		if needsAck {
 			if err := im.recordPendingPosition(); err != nil {
@@ -94,6 +97,8 @@ func (im *importer) run(ctx context.Context) error {
 			}
 			im.ack.Answered, needsAck = im.ack.Answered+1, true
 		case <-changed:
+		case <-ticker.C:
+			err = im.reportGroupMark()
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -104,6 +104,39 @@ func (x *exchange) recordBatchMark(text string) {
 	}
 }
 
+// reportGroupMark sends the last etags of all replicas of this group, if they have changed. If all
+// of them are rolled back, the sender then notices it whichever replica it connects to next.
+func (im *importer) reportGroupMark() error {
+	replicas := im.set.replicaIDs()
+	if im.remoteHello.Mark == nil || len(replicas) == 1 { // Older builds do not expect the message.
+		return nil
+	}
+	var known changevector.Vector
+	err := im.set.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+		known, err = im.set.opts.DB.Store().KnownVector(tx)
+		return err
+	})
+	mark := slices.DeleteFunc(known, func(e changevector.Entry) bool {
+		isOfReplica := func(id string) bool { return changevector.SameReplica(id, e.DatabaseID) }
+		return e.Tag == changevector.ReceivedTag || !slices.ContainsFunc(replicas, isOfReplica)
+	}).String()
+	if err != nil || mark == "" || mark == im.groupMark {
+		return err
+	}
+	im.groupMark = mark
+	return im.sendJSON(ackKind, externalAck{GroupMark: mark})
+}
+
+// recordGroupMark records the result of the other side's reportGroupMark. Like the marks from other
+// links, it may be newer than the hello of a later session, so it belongs in peer.Received.
+func (x *exchange) recordGroupMark(text string) {
+	x.updatePeer(func(p *peer) {
+		if p.Rollbacks == x.rollbacks && len(p.Streams) > 0 && mergeMarks(&p.Received, text) {
+			p.isChanged = true
+		}
+	})
+}
+
 // mergeMarks adds the marks in text to those in marks, and reports whether any was new. It changes
 // nothing if the result would have more than marksPerDestinationMax entries.
 func mergeMarks(marks *string, text string) bool {
@@ -203,8 +236,8 @@ func (e *exporter) endResendIfComplete(safe int64) {
 
 // needsEpoch reports whether external replication requires a new epoch, because an outside database
 // may have writes of this replica that neither its files nor another replica can account for. That
-// is the case if any link sends, or if the replica has no other replicas and receives from outside.
-func (e *externalState) needsEpoch(hasReplicas bool) bool {
+// is the case if any link sends, or if the database receives from outside.
+func (e *externalState) needsEpoch() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, l := range e.links {
@@ -212,8 +245,7 @@ func (e *externalState) needsEpoch(hasReplicas bool) bool {
 			return true
 		}
 	}
-	// Without other replicas, only the external sources can detect that this replica was rolled
-	// back. They do so by its high-water mark, so the replica must not reuse the etags of its last
-	// epoch.
-	return !hasReplicas && (e.hasReceived || len(e.peers) > 0)
+	// If the whole group was rolled back, only the external sources can detect it. They do so by
+	// the high-water mark, so the replica must not reuse the etags of its last epoch.
+	return e.hasReceived || len(e.peers) > 0
 }

@@ -55,6 +55,9 @@ type externalAck struct {
 	// in response to an offer, one byte per document: 1 if the receiver has it
 	Has  []byte `json:",omitempty"`
 	Mark string `json:",omitempty"` // the receiver's high-water mark
+	// GroupMark has the last etags that the receiver knows of all replicas of its group; see
+	// importer.reportGroupMark. A message that has it has no other content.
+	GroupMark string `json:",omitempty"`
 }
 
 // Exchange runs a session with a database outside the group until the connection fails or ctx is
@@ -198,7 +201,11 @@ func (x *exchange) readLoop(ctx context.Context) error {
 			if json.Unmarshal(body, &a) != nil {
 				return refusedf("an answer cannot be read")
 			}
-			sendOrDone(ctx, x.acks, a)
+			if a.GroupMark != "" {
+				x.recordGroupMark(a.GroupMark)
+			} else {
+				sendOrDone(ctx, x.acks, a)
+			}
 		case (kind == batchKind || kind == offerKind) && x.inFlow != nil:
 			select {
 			case x.requests <- message{kind, bytes.Clone(body)}:

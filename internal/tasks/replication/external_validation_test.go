@@ -136,7 +136,7 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 		session := replication.Session{Link: "hub", Send: newFlow(t, "mine/*"), Receive: newFlow(t, "mine/*")}
 		before := hub.replicas[0].dump(t)
 		var oversizedVector changevector.Vector
-		for i := range 60 {
+		for i := range 600 {
 			oversizedVector = oversizedVector.With(changevector.ForeignTag, 1, replicaID(5000+i))
 		}
 		farFuture := newDocumentItem(t, "mine/1", mockVector, `{}`)

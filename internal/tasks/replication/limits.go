@@ -113,7 +113,7 @@ const (
 	peersMax = 4096
 	// marksPerDestinationMax bounds the change vector entries in a destination's merged high-water
 	// marks. The mark of one replica has at most ten entries.
-	marksPerDestinationMax = 128
+	marksPerDestinationMax = 256
 	// streamsMax limits the path lists for which a destination's progress is kept.
 	streamsMax = 4
 
