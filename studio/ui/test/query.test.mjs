@@ -75,6 +75,9 @@ suite("queries", () => {
     await page.getByRole("cell", { name: "argentina" }).waitFor();
     await assertAccessible(page);
 
+    await runQuery("from Products select facet(Category, sum(PricePerUnit), sum(UnitsInStock))");
+    await page.getByRole("cell", { name: "UnitsInStock" }).first().waitFor();
+
     await runQuery("from Employees where search(Notes, 'crate') include highlight(Notes, 60, 1)");
     await page.getByRole("tab", { name: "Highlights" }).click();
     await page.locator("mark", { hasText: "crate" }).waitFor();

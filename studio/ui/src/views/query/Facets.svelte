@@ -26,14 +26,16 @@
     {@const usedAggregations = aggregations.filter((aggregation) =>
       facet.Values.some((v) => v[aggregation] !== null && v[aggregation] !== undefined),
     )}
+    {@const hasSeveralFields = facet.Values.some((v) => v.Name !== facet.Values[0]?.Name)}
     <section class="card">
       <h3>{facet.Name}</h3>
       <table class="plain">
         <thead>
           <tr>
             <th>Value</th><th class="number">Documents</th><th class="share"><span class="hidden-text">Share</span></th>
+            {#if hasSeveralFields}<th>Field</th>{/if}
             {#each usedAggregations as aggregation (aggregation)}<th class="number">
-                {aggregation}{facet.Values[0]?.Name ? ` of ${facet.Values[0].Name}` : ""}
+                {aggregation}{!hasSeveralFields && facet.Values[0]?.Name ? ` of ${facet.Values[0].Name}` : ""}
               </th>{/each}
           </tr>
         </thead>
@@ -43,6 +45,7 @@
               <td>{v.Range}</td>
               <td class="number">{formatCount(v.Count)}</td>
               <td class="share"><i style:width="{(100 * v.Count) / max}%"></i></td>
+              {#if hasSeveralFields}<td>{v.Name}</td>{/if}
               {#each usedAggregations as aggregation (aggregation)}<td class="number">{v[aggregation]}</td>{/each}
             </tr>
           {/each}

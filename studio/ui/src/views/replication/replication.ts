@@ -51,7 +51,12 @@ export async function readBase64(file: File): Promise<string> {
   return btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
 }
 
-// stripPrivateKey returns only the first certificate of a PEM file, without any key. Other formats
-// are returned unchanged.
-export const stripPrivateKey = (base64: string) =>
-  /-----BEGIN CERTIFICATE-----([^-]+)-----END/.exec(atob(base64))?.[1]?.replace(/\s/g, "") ?? base64;
+// stripPrivateKey returns only the first certificate of a PEM file, without any key. It throws if
+// the file has no certificate. Other formats are returned unchanged.
+export function stripPrivateKey(base64: string): string {
+  const text = atob(base64);
+  if (!text.includes("-----BEGIN ")) return base64;
+  const certificate = /-----BEGIN CERTIFICATE-----([^-]+)-----END/.exec(text)?.[1];
+  if (!certificate) throw new Error("The file contains no certificate. Choose the file with the certificate, not its key.");
+  return certificate.replace(/\s/g, "");
+}

@@ -1,1 +1,0 @@
-import{vt as e}from"./index-DAQoqnY5.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
