@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -52,18 +53,28 @@ func SaveFile(cmd *cobra.Command, name string, content io.Reader) (size int64, e
 	if name == "-" {
 		return io.Copy(TerminalSafe(cmd.OutOrStdout()), content)
 	}
-	file, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	err = WriteAtomically(name, func(w io.Writer) (err error) {
+		size, err = io.Copy(w, content)
+		return err
+	})
+	return size, err
+}
+
+// WriteAtomically calls write with a new temporary file, and renames that file to name if write
+// succeeds. It changes no other file.
+func WriteAtomically(name string, write func(io.Writer) error) error {
+	// os.CreateTemp would ignore the user's umask.
+	file, err := os.OpenFile(name+"."+rand.Text()[:6]+".new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	size, err = io.Copy(file, content)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
+	if err = errors.Join(write(file), file.Sync(), file.Close()); err == nil {
 		err = os.Rename(file.Name(), name)
 	}
 	if err != nil {
-		return 0, errors.Join(err, os.Remove(file.Name()))
+		return errors.Join(err, os.Remove(file.Name()))
 	}
-	return size, nil
+	return nil
 }
 
 // Params builds query parameters from alternating names and values. It omits empty values.

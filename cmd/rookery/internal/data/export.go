@@ -3,7 +3,6 @@ package data
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -81,8 +80,8 @@ func formatFromFileName(name string) (format, compression string) {
 	return format, compression
 }
 
-// exportToFile exports db to the named file, or to standard output if name is "-". It writes to
-// name+".new", and renames that file when the export is complete.
+// exportToFile exports db to the named file, or to standard output if name is "-". The file
+// appears only when the export is complete.
 func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags) error {
 	options, err := flags.options()
 	if err != nil {
@@ -108,15 +107,7 @@ func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportF
 	if name == "-" {
 		return export(cmd, db, params, options, cmd.OutOrStdout())
 	}
-	file, err := os.Create(name + ".new")
-	if err != nil {
-		return err
-	}
-	err = errors.Join(export(cmd, db, params, options, file), file.Sync(), file.Close())
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	if err := os.Rename(file.Name(), name); err != nil {
+	if err := cli.WriteAtomically(name, func(w io.Writer) error { return export(cmd, db, params, options, w) }); err != nil {
 		return err
 	}
 	info, err := os.Stat(name)
