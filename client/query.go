@@ -109,7 +109,7 @@ func Warnings(dst *[]string) QueryOption {
 }
 
 // Statistics returns an option that stores the statistics of the query in *dst before the first
-// result is yielded.
+// result is yielded. [Stream] stores them after the last result.
 func Statistics(dst *QueryStats) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.stats = dst })
 }
@@ -200,26 +200,36 @@ func queryCall(settings querySettings) (*call, error) {
 	return &call{method: http.MethodPost, path: "/queries", body: body, effect: readOnly, cacheable: true}, nil
 }
 
+// storeStats parses the statistics and warnings in the response to a query, and stores them where
+// the options have requested them.
+func (q *querySettings) storeStats(url string, body []byte) (QueryStats, error) {
+	var parsed struct {
+		QueryStats
+		Warnings []string
+		Hints    *[]QueryHint
+	}
+	if err := json.Unmarshal(body, &parsed); err != nil {
+		return QueryStats{}, &AnswerError{url, err}
+	}
+	parsed.hints = parsed.Hints
+	if q.stats != nil {
+		*q.stats = parsed.QueryStats
+	}
+	if q.warnings != nil {
+		*q.warnings = parsed.Warnings
+	}
+	return parsed.QueryStats, nil
+}
+
 // parseQueryResponse parses the response to queryCall. It fills in the statistics and warnings,
 // updates the read set, and caches the included documents in the session.
 func (s *Session) parseQueryResponse(settings querySettings, resp *response) ([]*rawDocument, error) {
 	if !resp.found() {
 		return nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}}
 	}
-	var stats struct {
-		QueryStats
-		Warnings []string
-		Hints    *[]QueryHint
-	}
-	if err := json.Unmarshal(resp.body, &stats); err != nil {
-		return nil, &AnswerError{resp.url, err}
-	}
-	if settings.stats != nil {
-		*settings.stats = stats.QueryStats
-		settings.stats.hints = stats.Hints
-	}
-	if settings.warnings != nil {
-		*settings.warnings = stats.Warnings
+	stats, err := settings.storeStats(resp.url, resp.body)
+	if err != nil {
+		return nil, err
 	}
 	if wait := settings.body.WaitForNonStaleResultsTimeout; wait > 0 && stats.IsStale {
 		return nil, &StaleError{Index: stats.IndexName, Waited: time.Duration(wait) * time.Millisecond}

@@ -178,8 +178,9 @@ func TestLoadStartingWith(t *testing.T) {
 func TestStream_YieldsUntrackedResults(t *testing.T) {
 	store := newUserStore(t, 300)
 	s := store.Session()
-	if n := len(collectIDs(t, client.Stream[user](t.Context(), s, "from Users"))); n != 300 {
-		t.Errorf("%d rows, want 300", n)
+	var stats client.QueryStats
+	if n := len(collectIDs(t, client.Stream[user](t.Context(), s, "from Users", client.Statistics(&stats)))); n != 300 || stats.TotalResults != 300 {
+		t.Errorf("%d rows and TotalResults %d, want 300 for both", n, stats.TotalResults)
 	}
 	n := 0
 	for u, err := range client.Stream[user](t.Context(), s, "from Users") {

@@ -197,8 +197,13 @@ func (s *Session) readSet(versionChecks []readDocument) []byte {
 	}{Documents: versionChecks}
 	switch {
 	case s.snapshot != nil: // the snapshot's read set includes versionChecks
-		set.State, set.Documents = s.snapshot.state, slices.Collect(maps.Values(s.snapshot.documents))
-		set.Prefixes, set.Collections = slices.Collect(maps.Keys(s.snapshot.prefixes)), slices.Collect(maps.Keys(s.snapshot.collections))
+		// The order must be stable, because a repeated save is recognized by the hash of its body.
+		set.State, set.Documents = s.snapshot.state, nil
+		for _, key := range slices.Sorted(maps.Keys(s.snapshot.documents)) {
+			set.Documents = append(set.Documents, s.snapshot.documents[key])
+		}
+		set.Prefixes = slices.Sorted(maps.Keys(s.snapshot.prefixes))
+		set.Collections = slices.Sorted(maps.Keys(s.snapshot.collections))
 	case len(versionChecks) == 0:
 		return nil
 	}

@@ -31,7 +31,11 @@ func Stream[T any](ctx context.Context, s *Session, rql string, options ...Query
 			yield(nil, err)
 			return
 		}
-		stream(ctx, s, c, yield)
+		if resp := stream(ctx, s, c, yield); resp != nil {
+			if _, err := settings.storeStats(resp.url, resp.body); err != nil {
+				yield(nil, err)
+			}
+		}
 	}
 }
 
@@ -128,40 +132,44 @@ func (q PrefixQuery) call() (*call, error) {
 	return &call{method: http.MethodGet, path: "/docs", query: v, effect: readOnly}, nil
 }
 
-// stream sends c and yields the documents of the response as they arrive.
-func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, error) bool) {
+// stream sends c and yields the documents of the response as they arrive. It returns the response,
+// or nil if the iteration has ended early.
+func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, error) bool) *response {
 	if err := s.countRequest(); err != nil {
 		yield(nil, err)
-		return
+		return nil
 	}
 	c.stream, c.cacheable = true, false
 	resp, err := s.read(ctx, c)
 	if err != nil {
 		yield(nil, err)
-		return
+		return nil
 	}
 	defer func() { _ = resp.stream.Close() }()
 	if !resp.found() {
 		yield(nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}})
-		return
+		return nil
 	}
 	for d, err := range streamArray(resp, "Results", parseDocument) {
 		if err != nil {
 			yield(nil, err)
-			return
+			return nil
 		}
 		doc, err := decode[T](s, &d)
 		if !yield(doc, err) || err != nil {
-			return
+			return nil
 		}
 	}
+	return resp
 }
 
 // streamArray yields the parsed elements of the array in the named property of a streamed response.
-// It reads the rest of the response too, in order to detect truncation.
+// It reads the rest of the response too, in order to detect truncation, and leaves the other
+// properties in resp.body.
 func streamArray[T any](resp *response, property string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		err := forEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
+		var err error
+		resp.body, err = forEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
 			item, err := parse(text)
 			if err == nil && !yield(item, nil) {
 				err = errStopped
@@ -179,28 +187,33 @@ func streamArray[T any](resp *response, property string, parse func(json.RawMess
 var errStopped = errors.New("stopped")
 
 // forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
-// named property. It stops at the first error.
-func forEachInProperty(dec *json.Decoder, property string, fn func(json.RawMessage) error) error {
+// named property. It returns the object without that property, or the first error.
+func forEachInProperty(dec *json.Decoder, property string, fn func(json.RawMessage) error) ([]byte, error) {
 	if err := expectDelim(dec, json.Delim('{')); err != nil {
-		return err
+		return nil, err
 	}
+	others := map[string]json.RawMessage{}
 	for dec.More() {
 		name, err := dec.Token()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if name != property {
 			var skipped json.RawMessage
 			if err := dec.Decode(&skipped); err != nil {
-				return unexpectedEOF(err)
+				return nil, unexpectedEOF(err)
 			}
+			others[fmt.Sprint(name)] = skipped
 			continue
 		}
 		if err := forEachElement(dec, fn); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return expectDelim(dec, json.Delim('}'))
+	if err := expectDelim(dec, json.Delim('}')); err != nil {
+		return nil, err
+	}
+	return json.Marshal(others)
 }
 
 // forEachElement reads a JSON array from dec, and calls fn for each element.

@@ -161,6 +161,30 @@ func TestRetry_IsUncertainIfWriteArrivesBeforeItsReceipt(t *testing.T) {
 	}
 }
 
+// The client recognizes a repeated save by its body, which includes the read set.
+func TestRetry_SnapshotSessionRepeatsTheSameSave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		s, err := c.store.SnapshotSession(t.Context())
+		must(t, err)
+		defer s.End()
+		for _, prefix := range "bcdefghijklm" {
+			_, err := client.All(client.LoadStartingWith[account](t.Context(), s, client.PrefixQuery{Prefix: string(prefix)}))
+			must(t, err)
+		}
+		must(t, incrementLikes(t.Context(), s))
+		c.setFault("a", faultCrash)
+		c.setFault("b", faultDown)
+		c.setFault("c", faultDown)
+		if err := s.SaveChanges(t.Context()); err == nil {
+			t.Fatal("the save succeeded, want its response to be lost")
+		}
+		c.healAndSettle()
+		must(t, s.SaveChanges(t.Context()))
+		c.wantEverywhere(likesPath, `"TotalValue":1`)
+	})
+}
+
 func TestRetry_AppliesOnceAfterReplicaWaitTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
