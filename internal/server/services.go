@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"math/rand/v2"
 
@@ -201,7 +202,7 @@ func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
 func (n serviceNode) LoadFailures() []gossip.Problem {
 	var list []gossip.Problem
 	for r := range n.replicas.Load().settledReplicas() {
-		if r.DB == nil && r.Record.Deletion == state.NotDeleting && !r.Record.Disabled && r.offline == nil {
+		if _, failed := errors.AsType[*replica.LoadError](r.err); failed {
 			list = append(list, gossip.Problem{Kind: gossip.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
 		}
 	}

@@ -229,9 +229,12 @@ func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script
 		return script.Value{}, err
 	}
 	if expected != docstore.Any() {
-		doc, _, err := h.document(id)
+		doc, exists, err := h.document(id)
 		if err != nil {
 			return script.Value{}, err
+		}
+		if exists && doc.ChangeVector == "" { // An empty change vector would mean a missing document.
+			doc.ChangeVector = "(pending in this transaction)"
 		}
 		if err := expected.Check(c.name, id, doc.ChangeVector); err != nil {
 			return script.Value{}, err

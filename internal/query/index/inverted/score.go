@@ -144,7 +144,7 @@ func (s *scorer) addConjunction(operands []Query, eligible rowSet, factor float6
 func (s *scorer) addDisjunction(operands []Query, eligible rowSet, factor float64) error {
 	for _, q := range operands {
 		operandRows := eligible
-		if and, ok := q.(And); ok {
+		if and, ok := withoutBoosts(q).(And); ok {
 			rows, err := s.evalQuery(and)
 			if err != nil {
 				return err
@@ -156,6 +156,14 @@ func (s *scorer) addDisjunction(operands []Query, eligible rowSet, factor float6
 		}
 	}
 	return nil
+}
+
+// withoutBoosts returns the query inside any Boost queries around q.
+func withoutBoosts(q Query) Query {
+	if boost, ok := q.(Boost); ok {
+		return withoutBoosts(boost.Term)
+	}
+	return q
 }
 
 // clauseField returns the field of a single clause, or nil if it has none.

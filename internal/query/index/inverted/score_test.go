@@ -70,6 +70,8 @@ func TestSearch_OrdersByScore(t *testing.T) {
 	wantRanking(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.Boost{Term: search("owl"), Factor: 9}}}, "other +owl short twice once")
 	// The clauses of an And score only where the whole And matches.
 	wantRanking(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
+	boostedAnd := inverted.Boost{Term: inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}, Factor: 2}
+	wantRanking(inverted.Or{Terms: []inverted.Query{search("fox"), boostedAnd}}, "other short twice once")
 	// A query without a search gives all rows the same score, and so the same order as All.
 	wantRanking(inverted.Exists{Field: "b"}, idx.rankedIDs(t, inverted.All{}))
 	wantRanking(search("fox"), "once twice short", inverted.Order{By: inverted.ByScore, Descending: true})

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
@@ -29,6 +30,7 @@ func multipartBatch(commands string, contents ...string) (body, contentType stri
 
 // A malformed form stores nothing, and the error gives the reason.
 func TestBulkDocs_RejectsMalformedForms(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()
@@ -80,6 +82,10 @@ func TestBulkDocs_AttachesToServerGeneratedIDs(t *testing.T) {
 	if got := n.Want(http.StatusOK, "GET", attachmentsPath+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
 		t.Errorf("attachment = %q with headers %v, want \"content\" without a Content-Type", got.Body, got.Header)
 	}
+
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
+	body, contentType = multipartBatch(`{"Type":"PUT","Id":"users:","Document":{}},{"Type":"AttachmentPUT","Id":"users:","Name":"x"}`, "content")
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
 }
 
 // An attachment uploaded by another user may be an HTML page with scripts, so the response headers

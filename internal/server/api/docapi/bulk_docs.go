@@ -25,9 +25,8 @@ type bulkRequest struct {
 	r       *web.Request
 	buffers *bulkBuffers
 
-	// generatedPuts maps an ID that the server completes because it ends in "/" or "|", such as
-	// "users/", to the last put with that ID. A later AttachmentPUT that uses the same ID refers to
-	// that put's document.
+	// generatedPuts maps an ID that the server may complete, such as "users/", to the last put with
+	// that ID. A later AttachmentPUT that uses the same ID refers to that put's document.
 	generatedPuts map[string]*database.Put
 
 	form *multipart.Reader // positioned after the commands; nil if the body is plain JSON

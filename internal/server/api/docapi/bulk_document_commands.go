@@ -1,13 +1,12 @@
 package docapi
 
 import (
-	"strings"
-
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
 // This file decodes the document commands of a batch.
@@ -39,7 +38,7 @@ func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 		return bulkCommand{}, web.FieldError("Document", doc, "a JSON object")
 	}
 	c := &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: b.buffers.document(doc), SaveBefore: strategy == "Before"}}
-	if strings.HasSuffix(id, "/") || strings.HasSuffix(id, "|") {
+	if executor.MayBeIncomplete(id) {
 		b.generatedPuts[id] = c
 	}
 	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil

@@ -235,3 +235,11 @@ func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 		WantError(t, "DocumentCollectionMismatchException", "New")
 	n.CheckStorage()
 }
+
+func TestPatch_EmptyChangeVectorRejectsTheScriptsOwnDocument(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, ''); put('b', {}, '')"}}`)
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+}

@@ -34,6 +34,10 @@ func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	if !strings.Contains(text, `"CustomInfo":"from Users"`) {
 		apitest.ReadUntil(nextMessage, `"CustomInfo":"from Users"`)
 	}
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/bulk_insert", `[{"Type":"PUT","Id":"c","Document":{}}]`)
+	if got := apitest.ReadUntil(nextMessage, "bulk_insert"); !strings.Contains(got, `"ResponseStatusCode":204`) {
+		t.Errorf("record of a bulk insert = %s, want the status 204", got)
+	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/queries", `{"Query":"from Users where"}`)
 	apitest.ReadUntil(nextMessage, `"CustomInfo":"from Users where"`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where id() = 'x`+strings.Repeat("y", 3000)+`'"}`)

@@ -18,6 +18,7 @@ func (r *Request) RespondEarly() {
 	control := http.NewResponseController(r.Writer)
 	_ = control.EnableFullDuplex() // a writer that does not support full duplex has read the body already
 	r.Send(false)
+	r.Status = r.SentStatus() // A status of 0 would be mistaken for a WebSocket.
 	r.Hijacked = true
 	_ = control.Flush() // fails if no network connection is behind the writer
 }

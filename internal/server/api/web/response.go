@@ -267,11 +267,11 @@ func (w BodyWriter) Write(p []byte) (int, error) {
 	return len(p), w.FlushIfFull()
 }
 
-// SentStatus returns the status that the client received. If Hijacked is set, it assumes a
-// WebSocket handshake and returns 101, even if RespondEarly sent another status.
+// SentStatus returns the status that the client received. It assumes that a WebSocket handshake
+// has succeeded.
 func (r *Response) SentStatus() int {
 	switch {
-	case r.Hijacked:
+	case r.Hijacked && r.Status == 0:
 		return http.StatusSwitchingProtocols
 	case r.Status == 0:
 		return http.StatusOK
