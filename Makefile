@@ -55,8 +55,12 @@ packages-with = $$(grep -rl --include='*_test.go' '$(1)' internal cmd test/model
 ## --- checks and tests
 
 .PHONY: commit
-commit: fmt-check lint ## run before every commit: format, linters and the short tests
-	$(SHORT_TEST) ./...
+commit: fmt-check lint short ## run before every commit: format, linters and the short tests
+
+# Each package in test/ and examples/ links a whole server, so "make fast" tests those.
+.PHONY: short
+short: ## the short unit tests
+	$(SHORT_TEST) $$(go list ./... | grep -vE '/(test|examples)/')
 
 # Model tests use a fixed seed here, so that only a change can make them fail. "make" and "make sim"
 # try new seeds.
@@ -80,7 +84,7 @@ test-studio-and-data:
 	$(MAKE) released-data $(USE_CHECKED)
 
 .PHONY: fast
-fast: ## the short and medium unit tests
+fast: ## the short and medium tests of all packages
 	$(MEDIUM) $(SHORT_TEST) ./...
 
 .PHONY: test-race

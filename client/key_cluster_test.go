@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
 // An API key that is created on node a works on node c, also after a has stopped. Once the key is
 // revoked on node b, the store can no longer use it.
 func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]

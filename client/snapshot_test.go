@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
@@ -211,6 +212,7 @@ func TestTransact_PreventsWriteSkew(t *testing.T) {
 // Transact does not repeat a function that returns an error, and saves nothing. After conflicts, it
 // gives up when it has made transactAttemptsMax (20) attempts.
 func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
+	tiertest.Medium(t)
 	store := rookerytest.New(t)
 	errWork, runs := errors.New("wrong"), 0
 	err := store.Transact(t.Context(), func(s *client.Session) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
@@ -131,6 +132,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 // node. The request for "/?last" is a marker: the traffic watch is read until that request appears
 // in it.
 func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
+	tiertest.Medium(t)
 	fixture := &securedFixture{t: t, dir: t.TempDir()}
 	fixture.adminCertFile = filepath.Join(fixture.dir, "certificates", "admin.pem")
 	t.Setenv("ROOKERY_CERT", fixture.adminCertFile)

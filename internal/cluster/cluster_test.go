@@ -67,7 +67,7 @@ func stateText(s *state.State) string {
 
 func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	defer goleak.VerifyNone(t)
+	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	c, err := cluster.Open(testOptions(memfs.New()))
 	if err != nil {
 		t.Fatal(err)
@@ -85,6 +85,7 @@ func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 }
 
 func TestOpen_RejectsInvalidTag(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	o := testOptions(memfs.New())
 	o.NodeTag = "node1"
@@ -97,6 +98,7 @@ func TestOpen_RejectsInvalidTag(t *testing.T) {
 // When Propose returns, a new State with the command's effect is published, and the earlier State
 // is unchanged. Database names are case-insensitive, and a generated database ID has 22 characters.
 func TestPropose_ReturnsOnceApplied(t *testing.T) {
+	t.Parallel()
 	c := mustOpen(t, testOptions(memfs.New()))
 	before, changed := c.Changed()
 	r := propose(t, c, state.CreateDatabase{Name: "Shop"})
@@ -119,6 +121,7 @@ func TestPropose_ReturnsOnceApplied(t *testing.T) {
 }
 
 func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
+	t.Parallel()
 	o := testOptions(memfs.New())
 	o.CommandBytesMax = 1000
 	c := mustOpen(t, o)
@@ -139,6 +142,7 @@ func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
 }
 
 func TestPropose_RepeatedRequestSurvivesRestart(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	o := testOptions(fs)
 	c := mustOpen(t, o)
@@ -168,6 +172,7 @@ func mustDatabase(t testing.TB, c *cluster.Cluster, name string) *state.Database
 }
 
 func TestOpen_RestoresTheState(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	var want string
@@ -197,6 +202,7 @@ func TestOpen_RestoresTheState(t *testing.T) {
 
 // Frequent snapshots keep the log short.
 func TestCluster_CompactsItsLog(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	o := testOptions(fs)
 	o.SnapshotEvery = 10
@@ -224,6 +230,7 @@ func TestCluster_CompactsItsLog(t *testing.T) {
 }
 
 func TestCluster_ConcurrentProposalsGetDistinctIndexes(t *testing.T) {
+	t.Parallel()
 	o := testOptions(memfs.New())
 	o.SnapshotEvery = 50
 	c := mustOpen(t, o)
@@ -261,6 +268,7 @@ func TestCluster_ConcurrentProposalsGetDistinctIndexes(t *testing.T) {
 }
 
 func TestCluster_WaitIndexEndsOnApplyCancelOrClose(t *testing.T) {
+	t.Parallel()
 	c := mustOpen(t, testOptions(memfs.New()))
 	if err := c.WaitIndex(t.Context(), c.State().Index); err != nil {
 		t.Error(err)
@@ -299,6 +307,7 @@ func isClosed(err error) bool {
 
 // A snapshot that a newer server wrote stops the node with a clear error.
 func TestOpen_RefusesNewerSnapshots(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	c := mustOpen(t, testOptions(fs))
@@ -331,6 +340,7 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 // after the last acknowledged command or after the next command, and the node becomes the leader
 // again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	const commandCount = 8
 	command := func(i int) state.Command {

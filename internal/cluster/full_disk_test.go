@@ -35,6 +35,7 @@ func hasDatabase(c *cluster.Cluster, name string) bool {
 // either in the running node or after a restart. The Raft loop gets no ticks here, so the node must
 // recover from the full disk without them. (SetSizeBytesMax(0) removes the disk's limit.)
 func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk, random := memfs.New(memfs.WithoutCrashTracking()), rand.New(rand.NewPCG(3, 4))
 	c := mustOpen(t, testOptions(disk))
@@ -96,6 +97,7 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 // there is space. The test frees 16 KiB at a time until Open succeeds, so the disk is as full as
 // Open allows.
 func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	c := mustOpen(t, testOptions(disk))

@@ -52,6 +52,7 @@ func deleteIdentity(t *testing.T, disk *memfs.FS) (deleted string) {
 // ID that derives from the tag: state.RaftID("BC") is 55. The second round checks the identity that
 // Open has stored again after the first.
 func TestOpen_AddsIdentityToOldData(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	o := testOptions(disk)
@@ -79,6 +80,7 @@ func TestOpen_AddsIdentityToOldData(t *testing.T) {
 // It then has an identity and a vote, but no snapshot. It must open as a node of that cluster, with
 // a State at index 0.
 func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	env, err := storage.Open(storage.Options{FS: disk, Dir: "System", Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1))})
@@ -105,6 +107,7 @@ func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 
 // In a multi-node cluster, a missing identity cannot be derived.
 func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	clustertest.Bootstrap(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})

@@ -15,6 +15,7 @@ import (
 // Proposers get their results in log order, so that a simulation of a whole cluster is
 // reproducible.
 func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
+	t.Parallel()
 	env, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "System", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
@@ -59,6 +60,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 // second entry. Raft must not apply that entry either: each attempt to add a node draws a new Raft
 // ID, so Raft would have a member that the State lacks.
 func TestMachine_RejectsRetriedConfChange(t *testing.T) {
+	t.Parallel()
 	initial, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {
 		t.Fatal(err)

@@ -102,6 +102,7 @@ var exampleCommands = []state.Command{
 // as its format version, which makes an older build stop at the entry (see commandVersion). This
 // build knows all of these versions, and can decode the entries.
 func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
+	t.Parallel()
 	for to, want := range map[int]string{
 		state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`,
 		state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion),
@@ -117,6 +118,7 @@ func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
 }
 
 func TestProposal_RoundTrip(t *testing.T) {
+	t.Parallel()
 	for _, cmd := range exampleCommands {
 		want := cluster.Proposal{Command: cmd, RequestID: "r", At: noon, Ticket: 1<<64 - 1, SealedFor: id1}
 		text, err := cluster.AppendProposal(nil, want)
@@ -135,6 +137,7 @@ func TestProposal_RoundTrip(t *testing.T) {
 
 // The encoding in the log is a stored format, and must not change.
 func TestProposal_EncodingIsStable(t *testing.T) {
+	t.Parallel()
 	text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: exampleCommands[4], RequestID: "r", At: noon, Ticket: 5})
 	if err != nil {
 		t.Fatal(err)
@@ -154,6 +157,7 @@ func TestProposal_EncodingIsStable(t *testing.T) {
 }
 
 func TestDecodeProposal_RejectsCorruptAndNewerEntries(t *testing.T) {
+	t.Parallel()
 	wantErrorKind := func(text string, kind fault.Kind) {
 		t.Helper()
 		if _, err := cluster.DecodeProposal([]byte(text)); err == nil || fault.Of(err) != kind {
@@ -212,6 +216,7 @@ func drawCommand(t *rapid.T) state.Command {
 // The same commands produce the same State and results, whether or not the State is encoded and
 // decoded between commands, and whether or not the commands go through the log encoding.
 func TestApply_IsDeterministic(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		start, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A"}]}`))

@@ -57,6 +57,7 @@ func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 // The put of "/Second" is the fifth command after the first transaction, and so has the log index
 // first.Index+5.
 func TestSealed_NoPlaintextOnDisk(t *testing.T) {
+	t.Parallel()
 	const marker = "superman"
 	disk := memfs.New()
 	c := openWithEncryptedDatabase(t, disk)
@@ -155,6 +156,7 @@ func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 // same name. A plaintext command has no effect on an encrypted database either. In both cases, the
 // database stays without values.
 func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
+	t.Parallel()
 	c := openWithEncryptedDatabase(t, memfs.New())
 	old, _ := c.State().Database("db")
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
@@ -183,6 +185,8 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 // values.SealedNamesMax names in each pass. A listing that needs several passes returns every name
 // once, in order.
 func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashTracking()))
 	const n = values.SealedNamesMax*2 + 100
@@ -217,6 +221,7 @@ func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 // sealed, although sealing makes them longer, and the database then lists all three. A longer
 // compare-exchange key is still rejected, with a *values.CompareExchangeKeyTooLongError.
 func TestSealed_AcceptsLongestNames(t *testing.T) {
+	t.Parallel()
 	c := openWithEncryptedDatabase(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
 	propose(t, c, values.Transaction{
@@ -238,6 +243,7 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 // for, and a sealed document cannot be decrypted as a compare-exchange value. An attacker with
 // write access to the log's files therefore cannot swap values.
 func TestSealed_ValueIsBoundToItsCompareExchangeKey(t *testing.T) {
+	t.Parallel()
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
 	seal := func(cmd values.Transaction) values.Transaction {
@@ -291,6 +297,7 @@ func TestSealed_ValueIsBoundToItsCompareExchangeKey(t *testing.T) {
 // If the source of randomness fails, the command is not sealed and does not enter the log. Propose
 // returns the source's error, which is io.EOF here.
 func TestSealed_FailsWithoutRandomness(t *testing.T) {
+	t.Parallel()
 	o := withEncryptionKey(t, testOptions(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")
 	c := mustOpen(t, o)

@@ -51,6 +51,7 @@ func formatPending(t failer, c *cluster.Cluster, name string, afterIndex uint64)
 // A transaction with one conflicting write changes nothing. A write without a Document or Value is
 // a deletion, and the keys that start with "rvn-atomic/" are the atomic guards of documents.
 func TestTransaction_AllOrNothing(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantConflict := func(tx values.Transaction, wantName string) {
 		t.Helper()
@@ -97,6 +98,7 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 }
 
 func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	c := openWithDatabase(t, testOptions(fs))
 	proposeWithID := func(id string, guard uint64) (cluster.Result, error) {
@@ -128,6 +130,7 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 
 // A document ID of 502 bytes is too long, because the key of its atomic guard would have 513.
 func TestTransaction_RejectsInvalidCommands(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantError := func(wantText string, tx values.Transaction) {
 		t.Helper()
@@ -148,6 +151,7 @@ func TestTransaction_RejectsInvalidCommands(t *testing.T) {
 // A transaction is purged once the only replica, on node A, has confirmed it. A confirmation from
 // node B, which has no replica, purges nothing.
 func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	d := mustDatabase(t, c, "db")
 	var last uint64
@@ -174,6 +178,7 @@ func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 }
 
 func TestTransaction_IsPurgedWithItsDatabase(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	d := mustDatabase(t, c, "db")
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{documentWrite("a", 0)}})

@@ -11,6 +11,7 @@ import (
 // LastValueChangeIndex advances with each change of a database's compare-exchange values, and not
 // with changes in other databases.
 func TestLastValueChangeIndex_AdvancesPerDatabase(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "other"})
 	db, _ := c.State().Database("db")

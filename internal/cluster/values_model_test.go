@@ -155,6 +155,7 @@ func resultText(r cluster.Result) string {
 // The value store matches the model under random commands, retried requests, restarts, frequent
 // snapshots and recreated databases.
 func TestValues_MatchMapBasedReference(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		encrypted := rapid.Bool().Draw(t, "encrypted")
@@ -230,6 +231,7 @@ func TestValues_MatchMapBasedReference(t *testing.T) {
 // After a power cut at any operation, every acknowledged change of a value has been applied, and a
 // client that retries its last requests does not get any of them applied twice.
 func TestValues_SurvivePowerCuts(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	command := func(i int) state.Command {
 		switch i % 3 {

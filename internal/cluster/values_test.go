@@ -96,6 +96,7 @@ func formatValues(t failer, c *cluster.Cluster, name string) string {
 // exist, no value and the Raft index of the failed command. Keys are case-insensitive, and keep the
 // case of their first put.
 func TestCompareExchange_PutAndDeleteNeedCurrentRaftIndex(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
 	if !first.Successful || first.Index == 0 || string(first.Value) != `{"Object":{"n":1.50}}` {
@@ -130,6 +131,7 @@ func TestCompareExchange_PutAndDeleteNeedCurrentRaftIndex(t *testing.T) {
 }
 
 func TestCompareExchange_ListsInKeyOrder(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "db2"})
 	for _, key := range []string{"b/2", "B/1", "a", "b/10", "c"} {
@@ -160,6 +162,7 @@ func TestCompareExchange_ListsInKeyOrder(t *testing.T) {
 // An invalid command is rejected before it is appended to the Raft log. A command for a missing
 // database is the exception: it may be appended, and is then rejected when it is applied.
 func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantErrorKind := func(kind fault.Kind, cmd state.Command) {
 		t.Helper()
@@ -200,6 +203,7 @@ func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
 // commands, so it must not leave partial changes. Here "users|" overflows, so "orders|", which
 // comes first in the same command, must not be advanced either.
 func TestIdentities_RejectOverflow(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: "users|", Value: math.MaxInt64})
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{
@@ -216,6 +220,7 @@ func TestIdentities_RejectOverflow(t *testing.T) {
 // Each command returns the latest value of each identity that it names. A seed only raises an
 // identity, unless it is forced. Names are case-insensitive.
 func TestIdentities_AdvanceAndCanBeSeeded(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantNumbers := func(cmd state.Command, want ...int64) {
 		t.Helper()
@@ -243,6 +248,7 @@ func TestIdentities_AdvanceAndCanBeSeeded(t *testing.T) {
 // first result, even after a restart. The retries come after the compare-exchange value was
 // deleted, so the results of the conflicting put and of the delete no longer include that value.
 func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	o := testOptions(fs)
@@ -290,6 +296,7 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 // test searches the output of formatValues for each surviving key together with the space that
 // follows it.
 func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
+	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	expiresIn := func(d time.Duration) string {
 		return fmt.Sprintf(`{"@expires":%q}`, noon.Add(d).Format("2006-01-02T15:04:05.0000000Z"))
@@ -338,6 +345,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 // background; the test waits for it by proposing SetDisabled commands, which do not affect the
 // values.
 func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	const rows = 2500
 	fs := memfs.New()
@@ -389,6 +397,7 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 // A restart replays the log, but does not apply its entries to the value store again, with or
 // without a snapshot.
 func TestValues_AreNotReappliedAfterRestart(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	for _, snapshotEvery := range []int{1, 3, 1000} {
 		o := testOptions(memfs.New())

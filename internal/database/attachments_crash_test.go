@@ -23,6 +23,7 @@ import (
 // chunks, so that two parts of 4 chunks are written in advance, and the last chunk with the
 // attachment.
 func TestUpload_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
@@ -99,6 +100,7 @@ func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bo
 // A reader can read a content to its end even if its last attachment is deleted meanwhile. The
 // content is removed afterwards.
 func TestContent_StaysWhileItIsRead(t *testing.T) {
+	t.Parallel()
 	db, err := database.Open(smallOptions(memfs.New(memfs.WithoutCrashTracking())))
 	must(t, err)
 	defer func() { must(t, db.Close()) }()

@@ -309,6 +309,8 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 // The action putAttachment is listed three times, so that it is drawn more often than the others.
 // rapid runs the action with the empty name after each step.
 func TestAttachments_MatchModel(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := newAttachmentMachine(t)

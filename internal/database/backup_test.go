@@ -78,6 +78,7 @@ func runWithUsersIndex(t *testing.T, o database.Options, commands ...database.Co
 // its old files. After a delete of a user, it must be rebuilt, or it would keep the entry of that
 // user.
 func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
+	t.Parallel()
 	disk, saved := memfs.New(), memfs.New()
 	o := newOptions(disk)
 	indexes := database.IndexDir(o.Dir, "")
@@ -99,6 +100,7 @@ func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 }
 
 func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
+	t.Parallel()
 	o := newOptions(memfs.New())
 	_, firstEnvID := runWithUsersIndex(t, o, newPut("users/1", userJSON))
 	o.DatabaseID = "BBBBBBBBBBBBBBBBBBBBBA"
@@ -110,6 +112,7 @@ func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
 }
 
 func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
+	t.Parallel()
 	from, to := newOptions(memfs.New()), newOptions(memfs.New())
 	to.Encryption = storagetest.Encryption(crypt.Preferred(), 1)
 	if _, err := database.OpenReadOnly(to); !errors.As(err, new(*storage.MissingError)) {

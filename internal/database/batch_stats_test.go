@@ -15,6 +15,7 @@ import (
 
 // Commands that were queued together form one batch, and rejected ones are counted separately.
 func TestBatches_CountsMergedCommands(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	runQueued(t, db, []database.Command{newPut("a", `{}`), &writeThenFail{id: "bad", fail: func() error { return errors.New("injected command failure") }}, newPut("b", `{}`)})
 	stats := db.Batches()
@@ -36,6 +37,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 // The most recent batches are listed in order, however many have run. listedMax equals
 // batchesKeptMax.
 func TestBatches_KeepsTheNewest(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	const listedMax, extra = 512, 100
@@ -58,6 +60,7 @@ func TestBatches_KeepsTheNewest(t *testing.T) {
 // The environment's I/O events reflect the database's commits. The test also checks that an idle
 // database has no open transactions, and that Close closes the channel of DB.Closing.
 func TestEnvironments_ReportIO(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	envs := db.Environments()
 	if len(envs) != 1 || envs[0].Name != "documents" || envs[0].Type != "Documents" || envs[0].Dir != "db1" {
@@ -92,6 +95,7 @@ func TestEnvironments_ReportIO(t *testing.T) {
 
 // Commands that fail because of a broken disk count as refused.
 func TestBatches_CountsFailedCommits(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))
 	if err != nil {

@@ -19,6 +19,7 @@ func newBatch(commands ...database.Command) *database.Batch {
 }
 
 func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
 	gate, ran := disk.BlockNext(storagetest.IsJournalWrite), make(chan struct{})
@@ -37,6 +38,7 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 // only the 30 commands that are applied and the one that is rejected, not the attempts that were
 // out of order.
 func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
+	t.Parallel()
 	const failAt = 30
 	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashTracking())), errors.New("injected command failure")
 	var pending []*database.PendingBatch
@@ -66,6 +68,7 @@ func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 // The first Batch runs without an error, and only its commit fails. The second Batch must fail too,
 // although the disk has space again by then.
 func TestBegin_AppliesNothingAfterFailedCommit(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := openSmall(t, disk)

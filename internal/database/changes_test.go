@@ -57,6 +57,7 @@ func wantEvents(t testing.TB, sub *changes.Subscription, want ...string) {
 // A command that fails after writing rolls back its batch. The other commands run again, and their
 // changes are published only once.
 func TestChanges_OmitRejectedCommands(t *testing.T) {
+	t.Parallel()
 	for _, failingCount := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
 		db := openDB(t, memfs.New())
 		sub := watchAll(t, db)
@@ -79,6 +80,7 @@ func TestChanges_OmitRejectedCommands(t *testing.T) {
 // Changes are not published while their journal write is pending. They are then published in commit
 // order, before Do returns.
 func TestChanges_ArePublishedWhenDurable(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
 	sub := watchAll(t, db)
@@ -93,6 +95,7 @@ func TestChanges_ArePublishedWhenDurable(t *testing.T) {
 // The changes of a failed commit are not published, nor are the changes of the batch that ran on
 // top of it.
 func TestChanges_OmitFailedCommits(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
@@ -110,6 +113,7 @@ func TestChanges_OmitFailedCommits(t *testing.T) {
 // Many writers update one document. Each finds that its own change has been published when Do
 // returns. Run this test with the race detector.
 func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	sub := watchAll(t, db)
 	const writers, perWriter = 16, 50
@@ -143,6 +147,7 @@ func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 
 // A subscription that joins while a batch is running sees the commands that arrive afterwards.
 func TestChanges_WatchStartsDuringBatch(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
 	// The put of b runs before the subscription joins, in a batch that accepts more commands until
@@ -164,6 +169,7 @@ func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 
 // A replay publishes the changes of the recorded commands.
 func TestChanges_ArePublishedByReplay(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("r"))

@@ -62,6 +62,7 @@ func describeDocuments(t testing.TB, db *database.DB) string {
 // the first also has a TRXN entry, which is that index times 65,536 plus the document's position:
 // 458753 for the second document of transaction 7.
 func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
+	t.Parallel()
 	db, err := database.Open(smallOptions(memfs.New()))
 	must(t, err)
 	defer func() { must(t, db.Close()) }()

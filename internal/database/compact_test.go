@@ -83,6 +83,7 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 }
 
 func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
@@ -127,6 +128,7 @@ func wantProgress(t *testing.T, reports []database.CompactionProgress) {
 // The test cancels the compaction at its first progress report, then at its second, and so on. It
 // ends with the run that reaches the swap, which is not canceled.
 func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	for stopAt := 1; ; stopAt++ {
 		disk := memfs.New()
@@ -155,6 +157,7 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 // TestCompact_SurvivesPowerCut cuts the power at each file operation of a compaction. The contents
 // must be unchanged.
 func TestCompact_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	seeds, crashesPerOp := uint64(2), 4
 	if testing.Short() {
@@ -237,6 +240,7 @@ func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Ra
 // error and with a full disk. Afterwards either the original or the copy that replaced it must
 // work.
 func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	stride, crashImages := 1, uint64(4)
 	if testing.Short() {
@@ -284,6 +288,7 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 // A swap marker and its copy may reappear if a power cut undoes their removal. The next Open must
 // then drop them, and not replace later writes with the outdated copy.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
@@ -334,6 +339,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 // an open must return a *storage.SwapPendingError in the states "marked" and "moving", and succeed
 // in the others. The test opens one crash image for each of the four results of compactionState.
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
@@ -361,6 +367,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 }
 
 func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	_, err := database.Compact(t.Context(), smallTransactionOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {

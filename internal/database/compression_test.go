@@ -100,6 +100,7 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 // trained. Each call of write uses 16 etags, so the last etag of a crash image shows how many calls
 // it contains.
 func TestCompression_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	compressed := openCompressed(t, smallOptions(disk))
@@ -144,6 +145,7 @@ func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 // writes still use. This also holds for an encrypted database, whose dictionary files are encrypted
 // with another key afterwards.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	for _, encrypted := range []bool{false, true} {
 		disk := memfs.New(memfs.WithoutCrashTracking())

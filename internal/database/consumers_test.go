@@ -44,6 +44,7 @@ func wantConsumers(t *testing.T, db *databasetest.DB, want ...database.ConsumerS
 // The tombstones that a consumer has not acknowledged are retained until it is removed, whether it
 // is running or not.
 func TestConsumer_RetainsTombstones(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer func() { db.MustClose() }()
 	wantPurged := func(want int) {
@@ -93,6 +94,7 @@ func TestConsumer_RetainsTombstones(t *testing.T) {
 // Deleted ranges of time series are retained like tombstones. The loop cleans up twice: the range
 // must remain before the consumer has acknowledged it, and be purged afterwards.
 func TestConsumer_RetainsDeletedRanges(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	c, err := db.OpenConsumer(t.Context(), "backup")
@@ -115,6 +117,7 @@ func TestConsumer_RetainsDeletedRanges(t *testing.T) {
 }
 
 func TestOpenConsumer_RejectsDuplicateAndInvalidNames(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	c, err := db.OpenConsumer(t.Context(), "a")
@@ -139,6 +142,7 @@ func TestOpenConsumer_RejectsDuplicateAndInvalidNames(t *testing.T) {
 // The commands passed to Acknowledge are committed if and only if the new position is. Here the
 // counter command fails, because its document does not exist.
 func TestAcknowledge_CommitsWithCommands(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	c, err := db.OpenConsumer(t.Context(), "a")
@@ -156,6 +160,7 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 // TestCrash_KeepsConsumerPositions cuts the power at each file operation. A consumer's position
 // must be the last acknowledged one, or the one that was being written.
 func TestCrash_KeepsConsumerPositions(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
@@ -202,6 +207,7 @@ func TestCrash_KeepsConsumerPositions(t *testing.T) {
 
 // Compaction preserves the positions of consumers.
 func TestCompact_KeepsConsumerPositions(t *testing.T) {
+	t.Parallel()
 	o := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	db, err := database.Open(o)
 	must(t, err)
@@ -225,6 +231,7 @@ func TestCompact_KeepsConsumerPositions(t *testing.T) {
 // Before Do returns, its commit closes the channel that the waiters block on. That channel exists
 // only from the time a waiter asks for it until the next commit.
 func TestAwait_IsWokenByCommit(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	db.MustPut("users/1", `{}`)
@@ -253,6 +260,7 @@ func TestAwait_IsWokenByCommit(t *testing.T) {
 
 // Close wakes the waiters with an error.
 func TestAwait_FailsWhenDatabaseCloses(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	awaitErr := make(chan error)
 	go func() {
@@ -269,6 +277,7 @@ func TestAwait_FailsWhenDatabaseCloses(t *testing.T) {
 // and status queries. The writers put each document and then delete it. A consumer that has seen a
 // document must also see its tombstone, and in the end all tombstones can be purged.
 func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	const writers, writes, consumers = 3, 60, 4
@@ -362,6 +371,7 @@ func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]boo
 
 // Indexes are listed first, sorted by name, with their status.
 func TestConsumers_ListsIndexes(t *testing.T) {
+	t.Parallel()
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	db.MustPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)

@@ -51,6 +51,7 @@ func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 // progress. The counters are consistent with their documents. states[i] holds the expected totals
 // after i commands, and acked[i] is the number of disk operations at that time.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	commandCount, imageCount := 300, 300
 	if testing.Short() {
@@ -109,6 +110,7 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 
 // Replaying a recording produces the same counters.
 func TestReplay_ReproducesCounters(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))

@@ -222,6 +222,8 @@ func (c *crashCoverage) checkAllCovered(t *testing.T) {
 // the number of crash images that the storage layer tests. This test uses a tenth of that number,
 // because it reads each image completely. ROOKERY_CRASH_SEED reproduces a run.
 func TestDo_SurvivesPowerCut(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	images := 600
 	if testing.Short() {

@@ -16,6 +16,7 @@ import (
 // freed space is reused. The test uses DoOnce, because Do would retry a refused delete and so hide
 // that it failed together with the put.
 func TestDo_DeletesOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	options := smallOptions(disk)

@@ -27,6 +27,7 @@ func failJournalWrites(op errorfs.Op) error {
 // A failed journal write stops all writes permanently, because the journal's content is now
 // unknown. Reads continue, and reopening the database recovers all acknowledged writes.
 func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	failing := errorfs.New(disk)
 	db, err := database.Open(smallOptions(failing))
@@ -67,6 +68,7 @@ func wantFailed(t *testing.T, label string, err error) {
 
 // A full disk only rejects writes. They succeed again each time space becomes available.
 func TestDo_RecoversFromFullDisk(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	db, err := database.Open(smallOptions(disk))

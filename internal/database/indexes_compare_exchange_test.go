@@ -67,6 +67,7 @@ func (v *fakeValues) Get(key string) (jsondoc.Doc, uint64, bool, error) {
 // After any sequence of document writes, value changes and restarts, the index entries that load
 // compare-exchange values reflect the current values.
 func TestIndexes_FollowCompareExchange(t *testing.T) {
+	t.Parallel()
 	seed := envNumber("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
 	values := &fakeValues{}

@@ -218,6 +218,7 @@ func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool)
 // ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in TestDo_SurvivesPowerCut, but this test
 // uses a fiftieth of the number of images.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	images := 60
 	if !testing.Short() {

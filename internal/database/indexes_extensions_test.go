@@ -89,6 +89,7 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 // that expectedEntries computes from scratch. Writes that are rejected because their document is
 // missing, in conflict or in another collection, or cannot have counters, are ignored.
 func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
 	if !testing.Short() {
@@ -240,6 +241,7 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 // wantMappedAfter runs a command, and checks how many counters or segments the named index then
 // maps.
 func TestIndexes_MapOnlyChangedItems(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	must(t, db.Do(t.Context(), newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)))

@@ -19,6 +19,7 @@ import (
 // condition ends, whether it was being created or writing. The sleeps, in virtual time, let the
 // index retry.
 func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
 		synctest.Test(t, func(t *testing.T) {

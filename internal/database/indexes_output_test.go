@@ -14,6 +14,7 @@ import (
 // into Days, and index B sums Days into Months. The output documents get no revisions although
 // revisions are enabled, so the expected flags do not include HasRevisions.
 func TestIndexes_OutputReduceToCollection(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))
 	must(t, err)

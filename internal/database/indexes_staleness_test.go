@@ -19,6 +19,7 @@ import (
 // index always reflects these writes. A round calls Wait only while upToDateCount is even, so that
 // staleness is checked both with and without a preceding Wait.
 func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
+	t.Parallel()
 	rounds := 300
 	if !testing.Short() {
 		rounds = 3000
@@ -78,6 +79,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 
 // A caller that waits after its write always finds that write in the index.
 func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	for v := range 300 {
@@ -101,6 +103,7 @@ func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 // collections. wantStale lets the index catch up, pauses it, runs the commands, and then checks
 // whether the index is stale.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	wantStale := func(want bool, commands ...database.Command) {

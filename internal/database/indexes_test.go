@@ -87,6 +87,7 @@ func waitAndQueryIndex(t testing.TB, db *database.DB, idx *index.Index, field, v
 }
 
 func TestIndexes_ReflectWrites(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	users := `"@metadata":{"@collection":"Users"}`
@@ -126,6 +127,7 @@ func TestIndexes_ReflectWrites(t *testing.T) {
 }
 
 func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}})
 	must(t, idx.Wait(t.Context()))
@@ -150,6 +152,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 // indexes. The index under test is byName; queryOtherAndWantState queries byTotal, and then checks
 // the state of byName and the list of obsolete indexes.
 func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
+	t.Parallel()
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashTracking()))
 	o.Now = func() time.Time { return time.Unix(1e9, 0).Add(time.Duration(minutes.Load()) * time.Minute) }
@@ -185,6 +188,7 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 
 // An index with corrupt files reports the error without affecting others, and can be reset.
 func TestIndexes_CorruptIndexDoesNotAffectOthers(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openDB(t, disk)
 	must(t, db.Do(t.Context(), newPut("users/1", `{"name":"Ada","@metadata":{"@collection":"Users"}}`)))
@@ -232,6 +236,7 @@ func isFaulty(err error) bool {
 
 // An index over counters reflects every counter change, and the creation and deletion of documents.
 func TestIndexes_OverCounters(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	user := newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	increment := func(name string, n int64) {

@@ -51,6 +51,7 @@ func openWithClock(t testing.TB, now *time.Time, configure func(*database.Option
 // A lease expires by the database's clock, after at most LeaseDurationMax. The read transaction of
 // an expired lease stays open until the next write.
 func TestLease_ExpiresByDatabaseClock(t *testing.T) {
+	t.Parallel()
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)
 	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
@@ -81,6 +82,7 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 // A database grants at most 256 leases (LeasesMax), each with its own token. Expired leases do not
 // count toward that limit.
 func TestLease_CountIsBounded(t *testing.T) {
+	t.Parallel()
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)
 	tokens := map[string]bool{}
@@ -107,6 +109,7 @@ func TestLease_CountIsBounded(t *testing.T) {
 // memory. The test writes about 12 MB with a limit of 4 MiB on unflushed data. The clock does not
 // advance, so the lease cannot end by expiring.
 func TestLease_EndsBeforeWritesAreRefused(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, func(o *database.Options) { o.Storage.MaxUnflushedBytes = 4 << 20 })
@@ -124,6 +127,7 @@ func TestLease_EndsBeforeWritesAreRefused(t *testing.T) {
 
 // A database with open leases closes and unlocks its directory at once.
 func TestClose_EndsLeases(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openDB(t, disk)
 	lease, err := db.BeginLease(time.Second)
@@ -143,6 +147,7 @@ func TestClose_EndsLeases(t *testing.T) {
 // Many readers share a snapshot while it is overwritten and its lease ends. Each reader sees either
 // that snapshot or a *LeaseEndedError.
 func TestLease_ConcurrentReadersSeeOneSnapshot(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New(memfs.WithoutCrashTracking()))
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	var wg sync.WaitGroup

@@ -66,6 +66,7 @@ var patchCases = []patchCase{
 // equivalents. If the document is missing, the script does not run, and the patch stores In.Create
 // if that is set.
 func TestPatch_MatchesModel(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -58,6 +59,7 @@ func newPatch(id, source string, args ...string) *database.Patch {
 // patch, with two patches in one Batch, or from the patch of document "b". No increment may be
 // lost.
 func TestPatch_LosesNoUpdate(t *testing.T) {
+	t.Parallel()
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
 		if err := db.Do(t.Context(), newPut(id, `{"v":0}`)); err != nil {
@@ -97,6 +99,8 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{Steps: 100_000_000, Time: 200 * time.Millisecond})
 	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
@@ -132,6 +136,7 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 // The earlier commands of a Batch may change the state that a script saw during planning. A failure
 // during planning therefore does not reject the Batch: only a failure in the writer does.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
+	t.Parallel()
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	patchAfterDelete := newPatch("a", `throw new Error('a is there')`)
@@ -161,6 +166,7 @@ func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 // A recording holds the puts and deletes that a patch made, not its script. The replay therefore
 // reproduces even the result of Math.random, and the ID that put('x/') generated from etag 2.
 func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	db := openScripted(t, disk, script.Limits{})
 	if err := db.StartRecording("first.rec"); err != nil {

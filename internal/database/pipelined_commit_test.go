@@ -58,6 +58,7 @@ func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first databas
 // Commands that arrive during a journal write run at once, all in one batch. Readers see none of
 // them until the writes finish.
 func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
@@ -85,6 +86,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 
 // No caller gets a result that depends on a state that never became durable.
 func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
+	t.Parallel()
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		t.Run(cause.Error(), func(t *testing.T) {
 			inner := memfs.New()
@@ -129,6 +131,7 @@ func openSmall(t *testing.T, disk vfs.FS) *database.DB {
 
 // If a journal cannot be created, both batches fail, and the database remains usable.
 func TestDo_FullDiskFailsNextBatch(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := openSmall(t, disk)

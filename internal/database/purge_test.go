@@ -12,6 +12,7 @@ import (
 
 // A tombstone is kept until every index has processed it.
 func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
+	t.Parallel()
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
 	wantPurged := func(want int) {
@@ -46,6 +47,7 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 // An index retains only the tombstones of its own collections. Other tombstones are purged while
 // the index is paused or disabled, even after a restart.
 func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
+	t.Parallel()
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer func() { db.MustClose() }()
 	wantPurged := func(want int) {

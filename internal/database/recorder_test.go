@@ -50,6 +50,7 @@ func (m *model) withoutVectors() *model {
 // Replaying a recording into an empty database with another ID produces the same documents, whether
 // the commands ran alone, shared a transaction or were rejected.
 func TestReplay_GivesEqualDocuments(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	seeds := 6
 	if testing.Short() {
@@ -92,6 +93,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 
 // A replay must reuse generated IDs, because a random ID cannot be generated again.
 func TestReplay_ReusesGeneratedIDs(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -116,6 +118,7 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 // 0 is recording.Other; those constants describe the fields. A committed entry has the zero Fault,
 // which prints as "internal".
 func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), newPut("before", `{}`)))
@@ -157,6 +160,7 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 }
 
 func TestStartRecording_RejectsInvalidNames(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	for _, name := range []string{
@@ -173,6 +177,7 @@ func TestStartRecording_RejectsInvalidNames(t *testing.T) {
 }
 
 func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	wantStateError := func(label string, err error) {
@@ -199,6 +204,7 @@ func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
 // write to the file, at offset 0, succeeds. The next one fails after 100,000 bytes, in the middle
 // of an entry.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	tiertest.MediumUnderRace(t)
 	inner := memfs.New(memfs.WithoutCrashTracking())
 	disk := errorfs.New(inner)
@@ -236,6 +242,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 // A recording has every acknowledged command of concurrent writers, even if it is stopped during
 // further writes.
 func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
 	// This hook fails nothing. It yields at each file operation to simulate a slow disk, so that
 	// batches overlap.
@@ -282,6 +289,7 @@ func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 
 // A batch that started before StopRecording is part of the recording.
 func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -310,6 +318,7 @@ func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 
 // Replay rejects invalid input, and reports how far it got.
 func TestReplay_RejectsInvalidRecordings(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -332,6 +341,7 @@ func TestReplay_RejectsInvalidRecordings(t *testing.T) {
 }
 
 func TestStartRecording_RefusesEncryptedDatabases(t *testing.T) {
+	t.Parallel()
 	opts := smallOptions(memfs.New())
 	opts.Encryption = storagetest.Encryption(0, 1)
 	db, err := database.Open(opts)

@@ -91,6 +91,7 @@ func dumpSeries(t *testing.T, label string, db *database.DB) string {
 // in progress. states[i] is the dump after i commands, and acked[i] is the number of disk
 // operations at that time.
 func TestSeries_SurvivePowerCut(t *testing.T) {
+	t.Parallel()
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	random := rand.New(rand.NewPCG(5, 6))
@@ -126,6 +127,7 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 
 // Both replay and compaction preserve the time series.
 func TestSeries_AreReplayedAndCompacted(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	random := rand.New(rand.NewPCG(7, 8))
 	db := openSmall(t, disk)

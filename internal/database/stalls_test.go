@@ -21,6 +21,7 @@ import (
 // second more than the stall. For the CPU stall, a writeThenFail command spends 50 ms in its
 // callback and succeeds.
 func TestStalls_ReportTheirCause(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		// journalLatency delays every write or sync of a journal, and dataLatency only the next one
 		// of the data file

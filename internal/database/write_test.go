@@ -66,6 +66,7 @@ func documentJSON(t testing.TB, db *database.DB, id string) (out string) {
 }
 
 func TestDo_StoresAndSurvivesRestart(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	if err := db.Do(t.Context(), newPut("a", `{"v":1}`)); err != nil {
@@ -172,6 +173,7 @@ func waitQueued(t *testing.T, db *database.DB, n int) {
 }
 
 func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	before, err := db.Stats()
 	if err != nil {
@@ -200,6 +202,7 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 }
 
 func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
+	t.Parallel()
 	errFailed := errors.New("injected command failure")
 	runCase := func(name string, fail func() error, isExpectedErr func(error) bool) {
 		t.Run(name, func(t *testing.T) {
@@ -238,6 +241,7 @@ func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 // A batch is rolled back only a limited number of times. If more commands than that fail, the rest
 // run one by one, and each still gets its own outcome.
 func TestDo_RunsOneByOneAfterTooManyRollbacks(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	errFailed := errors.New("injected command failure")
 	var cmds []database.Command
@@ -263,6 +267,7 @@ func TestDo_RunsOneByOneAfterTooManyRollbacks(t *testing.T) {
 }
 
 func TestDo_RejectionWithoutChangesCausesNoRollback(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	refused := newPut("x", `{}`)
 	refused.In.Expected = docstore.At("A:1-0123456789012345678901")
@@ -289,6 +294,7 @@ func (c *countingCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	b := newBlocker()
 	blockerErr := make(chan error, 1)
@@ -315,6 +321,7 @@ func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
 }
 
 func TestClose_CompletesQueuedCommands(t *testing.T) {
+	t.Parallel()
 	db := openDB(t, memfs.New())
 	b := newBlocker()
 	blockerErr := make(chan error, 1)
@@ -335,6 +342,7 @@ func TestClose_CompletesQueuedCommands(t *testing.T) {
 
 // With many concurrent writers, each sees its own writes, and the counts add up.
 func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	db := openDB(t, disk)
 	const writers, perWriter = 16, 50
@@ -362,6 +370,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 
 // Queued commands are split into transactions of at most Options.BatchBytesMax bytes.
 func TestDo_RespectsBatchBytesMax(t *testing.T) {
+	t.Parallel()
 	o := smallOptions(memfs.New())
 	o.BatchBytesMax = 2500
 	db, err := database.Open(o)

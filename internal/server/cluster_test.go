@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -198,6 +199,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 
 // The cluster is left idle because traffic could mask heartbeats that are too infrequent.
 func TestCluster_IdleHasNoElections(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	const idle = 10 * time.Minute
 	synctest.Test(t, func(t *testing.T) {

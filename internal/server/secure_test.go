@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -15,6 +16,7 @@ import (
 
 // The node's certificate is valid for 90 days, and is renewed after 60.
 func TestSecure_RenewsTheCertificateWithoutARestart(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		cfg, _, err := config.Parse([]string{"--DataDir=data", "--Setup.Mode=Secured"}, nil, nil)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/audit"
@@ -115,6 +116,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 // require at most the permission highest. The routes' handlers are replaced by one that responds
 // with 204.
 func TestAPIKeys_PermissionsApplyToEveryRoute(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	wantHighestPermission := func(client apitest.RemoteClient, highest string) {

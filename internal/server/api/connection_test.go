@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -59,6 +60,7 @@ func TestConnection_IsReusableAfterError(t *testing.T) {
 
 // A truncated or malformed body is never stored as a document.
 func TestConnection_RejectsMalformedBodies(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	wantRejected := func(status int, headers, body string) {

@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -214,6 +215,7 @@ const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certific
 // Neither a replaced certificate nor one that is only for server authentication identifies a
 // client.
 func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
+	tiertest.Medium(t)
 	fixture := newCertFixture(t)
 	first := fixture.newCert()
 	fixture.must(fixture.tryStart(fixture.writeServerCert(first)))
@@ -252,6 +254,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 }
 
 func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
+	tiertest.Medium(t)
 	fixture := newCertFixture(t)
 	wantStartError := func(want string, settings ...string) {
 		t.Helper()
@@ -277,6 +280,7 @@ func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 // each time it runs. After a restart, the Renew script supplies a new certificate, and the Change
 // script stores it in the vault, from which a third start loads it.
 func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
+	tiertest.Medium(t)
 	fixture := newCertFixture(t)
 	first, renewed := fixture.newCert(), fixture.issue(fixture.ca, 60, nil, nil)
 	fixture.writeFile("vault", base64.StdEncoding.AppendEncode(nil, fixture.encodePFX(first, "open sesame")))

@@ -32,6 +32,7 @@ func withClockOffset(offset time.Duration) func(*node.Options) {
 }
 
 func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())
 	b := a.Grow(1)[1]
@@ -69,6 +70,7 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 // admit other nodes either. Some mistakes keep a node from starting at all: a missing or malformed
 // token, or a data directory that already has its own CA or databases.
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	var clockOffset atomic.Int64
 	withClock := func(o *node.Options) {
@@ -156,6 +158,7 @@ func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 // Node C first returns with a certificate that is not yet valid, and then a node of another cluster
 // takes its address. In both cases, that node and node A log why the certificate was rejected.
 func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -191,6 +194,7 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 //
 // The method Authorities returns the newest CA first, so all[1] is the CA that was replaced last.
 func TestRotation_WaitsForOfflineNode(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -258,6 +262,7 @@ func TestRotation_WarnsBeforeAuthorityExpires(t *testing.T) {
 // A removed node cannot join again with the single-use token that it has already used. With a new
 // token it joins as a new node, and so gets the tag C instead of B.
 func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())
 	singleUseToken := a.CreateToken(`{"MaxUses":1}`)

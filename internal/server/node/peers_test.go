@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -52,6 +53,7 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 // certificate of another cluster. It accepts B's certificate and instance ID only until B is
 // removed, which also closes the open connection.
 func TestPeers_OnlyMembersCanConnect(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
 	a, b := nodes[0], nodes[1]

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -31,6 +32,7 @@ func wantText(t *testing.T, got, want string) {
 }
 
 func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	n, now := nodetest.Start(t, t.TempDir()), time.Now()
 	for _, name := range []string{"Hidden", "Shop"} {

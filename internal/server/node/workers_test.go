@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -85,6 +86,7 @@ func (w *tcpWorker) wantMessages(parts ...string) {
 // refusals, the server delays further ones. A connected worker is disconnected when it loses its
 // access.
 func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	// This setting allows unauthenticated access only on http addresses, not on the workers' port.
 	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local")

@@ -6,6 +6,7 @@ import (
 )
 
 func TestBacklogDetector_DelaysOtherSourcesOnlyWhileBacklogArrives(t *testing.T) {
+	t.Parallel()
 	var detector backlogDetector
 	now := time.Now()
 	check := func(source string, moreToCome, wantDelayed bool) {

@@ -225,6 +225,7 @@ func TestExchange_IgnoresForgedWrites(t *testing.T) {
 }
 
 func TestExchange_RequiresCommonProtocolVersion(t *testing.T) {
+	t.Parallel()
 	wantRefusal(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Oldest":1,"Newest":1`, `"Oldest":2,"Newest":3`, 1))), "update the older cluster")
 	must(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Newest":1`, `"Newest":3,"More":true`, 1))))
 }

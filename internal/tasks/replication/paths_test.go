@@ -12,6 +12,7 @@ import (
 // The random IDs are made of only five characters, so that they often collide. The characters
 // include both cases of a letter, one that sorts before "*" and some that sort after it.
 func TestPaths_IntersectMatchesModel(t *testing.T) {
+	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 1))
 	randomID := func() (text string) {
 		for range 1 + rng.IntN(3) {
@@ -48,6 +49,7 @@ func TestPaths_IntersectMatchesModel(t *testing.T) {
 
 // The last two cases exceed docstore.IDBytesMax and PathsMax.
 func TestParsePaths_RejectsInvalidPaths(t *testing.T) {
+	t.Parallel()
 	for _, list := range [][]string{{""}, {"a*b"}, {"a**"}, {strings.Repeat("a", 513)}, slices.Repeat([]string{"a"}, replication.PathsMax+1)} {
 		if _, err := replication.ParsePaths(list); err == nil {
 			t.Errorf("ParsePaths(%.20q...) succeeded, want an error", list[0])

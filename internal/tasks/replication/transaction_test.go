@@ -44,7 +44,7 @@ func (r *testReplica) countByPrefix(t *testing.T, prefix string) (n int) {
 // size by its number of documents ("many") or by its bytes ("long"). Only transactions over 16 MiB
 // ("huge") are split. The test checks B each time that it has new writes, for one minute.
 func TestSet_AppliesTransactionsAtomically(t *testing.T) {
-	tiertest.MediumUnderRace(t)
+	tiertest.Medium(t)
 	withGroup(t, 2, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")

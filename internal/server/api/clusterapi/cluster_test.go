@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -21,6 +22,7 @@ import (
 // A node without a leader responds with a status that makes clients fail over. The test starts only
 // node A of a cluster of three, so no leader can be elected.
 func TestCluster_RespondsWith503WithoutLeader(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	disk := memfs.New()
 	clustertest.Bootstrap(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})

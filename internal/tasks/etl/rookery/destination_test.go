@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // The cases share one node, and each uses its own databases.
 func TestDestination_OnRealNode(t *testing.T) {
+	tiertest.Medium(t)
 	n := nodetest.Start(t, t.TempDir())
 	for name, test := range map[string]func(*testDatabase){
 		"repeat": testRepeatIsIdempotent, "fence": testFencesOldOwner, "refused": testRefusesInvalidChanges, "lost response": testLostAndErrorResponses, "moved": testDocumentInOtherCollection, "check": testCheckReportsProblems,
