@@ -177,6 +177,9 @@ func diffShape(location string, want, got json.RawMessage) string {
 	if string(want) == "null" || string(want) == "[]" && len(got) > 0 && got[0] == '[' {
 		return ""
 	}
+	if location == ".Stalls" && string(got) == "[]" { // Whether a write stalls depends on the disk.
+		return ""
+	}
 	if wants, ok := asObject(want); ok {
 		gotShape, ok := asObject(got)
 		if !ok {
