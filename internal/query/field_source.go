@@ -36,7 +36,7 @@ func (s *FieldSource) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q says nothing of where fields are taken from", text)
+	return fmt.Errorf("unknown projection behavior %q", text)
 }
 
 // MissingFieldError reports a field that is missing from the strict source that the request
@@ -51,9 +51,9 @@ func (e *MissingFieldError) Kind() fault.Kind { return fault.Invalid }
 func (e *MissingFieldError) Error() string {
 	where := "the document"
 	if e.Source == FromIndexStrict {
-		where = "the index, which has to store it"
+		where = "the stored fields of the index"
 	}
-	return fmt.Sprintf("select %s for %s: the field is not in %s, and the request wants it from there (%s)", e.Field, e.ID, where, e.Source)
+	return fmt.Sprintf("select %s for %s: the field is not in %s, as the projection behavior requires (%s)", e.Field, e.ID, where, e.Source)
 }
 
 // keepDuplicatesIfStored makes the query return every matching index entry, rather than one per
@@ -70,7 +70,7 @@ func (r *Result) keepDuplicatesIfStored() error {
 		}
 		info, err := r.db.Index.Reader.Field(f.text())
 		if err != nil {
-			return fmt.Errorf("look for field %s: %w", f.text(), err)
+			return fmt.Errorf("look up field %s: %w", f.text(), err)
 		}
 		r.page.KeepDuplicates = r.page.KeepDuplicates || info != nil && info.Options.Stored
 	}

@@ -66,7 +66,7 @@ func (t *translator) aggregateField(c *rql.Call) string {
 			return t.require(index.RequiredField{Kind: index.Sum, Path: t.relativePath(path)})
 		}
 	case len(t.requirements.GroupBy) > 1:
-		t.reject(c.Pos, "key() of several keys has no order and no value to compare with", "name one of the keys")
+		t.reject(c.Pos, "key() cannot be sorted or compared when there are several group by keys", "name one of the keys")
 	default:
 		return t.requirements.GroupBy[0].Name()
 	}

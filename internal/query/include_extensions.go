@@ -118,7 +118,7 @@ func (pl *planner) planSeriesInclude(x *rql.IncludeTimeSeries) seriesInclude {
 			in.duration = rql.Span{Count: in.count, Unit: pl.timeUnit(x.Range.Unit)}
 		}
 		if in.count < 1 {
-			pl.reject(x.Range.Count.Position(), "first and last count from 1", "")
+			pl.reject(x.Range.Count.Position(), "first and last require a count of at least 1", "")
 		}
 	case rql.RangeAll:
 	}

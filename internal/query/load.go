@@ -29,11 +29,11 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 		}
 		for _, l := range pl.loads {
 			if l.alias == item.Alias {
-				pl.reject(item.Pos, "a second alias "+quote(item.Alias), "each loaded document needs its own alias")
+				pl.reject(item.Pos, "duplicate alias "+quote(item.Alias), "each loaded document needs its own alias")
 			}
 		}
 		if item.Alias == pl.alias {
-			pl.reject(item.Pos, quote(item.Alias)+" is the alias of from already", "each loaded document needs its own alias")
+			pl.reject(item.Pos, quote(item.Alias)+" is already the alias of the from clause", "each loaded document needs its own alias")
 		}
 		pl.loads = append(pl.loads, load)
 	}

@@ -82,9 +82,9 @@ func (t *translator) operandField(v rql.Value) string {
 		case "key", "count", "sum":
 			return t.aggregateField(v)
 		}
-		t.reject(v.Pos, v.Name+"() cannot be compared with", "it is a value: put it on the right side of the operator")
+		t.reject(v.Pos, v.Name+"() cannot be the left side of a comparison", "it is a value: put it on the right side of the operator")
 	default:
-		t.reject(v.Position(), "a condition starts with a field, not with "+rql.FormatValue(v), "swap the two sides")
+		t.reject(v.Position(), "a condition must start with a field, not with "+rql.FormatValue(v), "swap the two sides")
 	}
 	return ""
 }
@@ -108,7 +108,7 @@ func (t *translator) rejectDeclaredFunction(c *rql.Call) {
 func (t *translator) checkID(c *rql.Call) {
 	switch {
 	case !t.isID(c):
-		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])),
+		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of the from clause", rql.FormatValue(c.Args[0])),
 			"id() is the id of the document itself")
 	case t.isGrouped():
 		t.reject(c.Pos, "group by results have no ID", "each result combines several documents")

@@ -172,35 +172,35 @@ func TestNewPlan_RejectsInvalidQueries(t *testing.T) {
 		"line 1, column 23: a condition compares a field with a value, and B is a field; put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
 	check("from Orders update { this.x = 1 }", "",
 		"line 1, column 20: a query cannot change documents; to run the update clause, send the query with PATCH instead of POST")
-	check("from Orders where 5 < A", "", "line 1, column 19: a condition starts with a field, not with 5; swap the two sides")
+	check("from Orders where 5 < A", "", "line 1, column 19: a condition must start with a field, not with 5; swap the two sides")
 	check("from Orders as o where o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
-	check("from Orders as o where id(x) = 'a'", "", "line 1, column 27: x is not the alias of from; id() is the id of the document itself")
-	check("from Orders where A between 1 and 'b'", "", "line 1, column 35: a range cannot begin with a number and end with a text; give both bounds in one kind")
-	check("from Orders where A < $p", `{"p":{}}`, "line 1, column 23: an object is neither less nor greater than anything; compare with a number or a text")
-	check("from Orders where A = 1e999", "", "line 1, column 23: the number 1e999 is out of range; numbers reach up to 1.7e308")
-	check("from Orders where startsWith(id(), 5)", "", "line 1, column 36: startsWith() looks for a text, not for 5; put it in quotes")
-	const lucene = "; its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words"
-	check("from Orders where lucene(A, '(a OR b')", "", "line 1, column 29: the text of lucene() cannot be read: a ) is missing"+lucene)
-	check("from Orders where lucene(A, 'a)')", "", "line 1, column 29: the text of lucene() cannot be read: there is a ) too many"+lucene)
-	check("from Orders where lucene(A, '\"a')", "", "line 1, column 29: the text of lucene() cannot be read: a quote is not closed"+lucene)
-	check("from Orders where lucene(A, '[a b]')", "", "line 1, column 29: the text of lucene() cannot be read: a range is written [a TO b]"+lucene)
+	check("from Orders as o where id(x) = 'a'", "", "line 1, column 27: x is not the alias of the from clause; id() is the id of the document itself")
+	check("from Orders where A between 1 and 'b'", "", "line 1, column 35: a range cannot begin with a number and end with a string; use the same type for both bounds")
+	check("from Orders where A < $p", `{"p":{}}`, "line 1, column 23: an object cannot be used in a range comparison; compare with a number or a string")
+	check("from Orders where A = 1e999", "", "line 1, column 23: the number 1e999 is out of range; the largest number is 1.7e308")
+	check("from Orders where startsWith(id(), 5)", "", "line 1, column 36: startsWith() expects a string, not 5; put it in quotes")
+	const lucene = "; use Lucene syntax, or search(), startsWith() and fuzzy() instead"
+	check("from Orders where lucene(A, '(a OR b')", "", "line 1, column 29: invalid lucene() query: a ) is missing"+lucene)
+	check("from Orders where lucene(A, 'a)')", "", "line 1, column 29: invalid lucene() query: unmatched )"+lucene)
+	check("from Orders where lucene(A, '\"a')", "", "line 1, column 29: invalid lucene() query: a quote is not closed"+lucene)
+	check("from Orders where lucene(A, '[a b]')", "", "line 1, column 29: invalid lucene() query: a range is written [a TO b]"+lucene)
 	check("from Orders where regex(A, '(')", "",
-		"line 1, column 28: invalid pattern: missing closing ): `(`; its syntax is that of RE2, without look-around and references back")
-	check("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a factor from 0")
+		"line 1, column 28: invalid pattern: missing closing ): `(`; use RE2 syntax, which has no lookaround or backreferences")
+	check("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a non-negative factor")
 	check("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
 	check("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
 	check("from Orders group by A where B = 1", "",
 		"line 1, column 30: B is neither a group by key nor an aggregate; with group by, you can use its keys, count() and sum(field)")
 	check("from Orders group by A, B order by key()", "",
-		"line 1, column 36: key() of several keys has no order and no value to compare with; name one of the keys")
+		"line 1, column 36: key() cannot be sorted or compared when there are several group by keys; name one of the keys")
 	check("from Orders group by A where id() = 'x'", "", "line 1, column 30: group by results have no ID; each result combines several documents")
-	check("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is no part of a date; write now().Year, Month, Day or Date")
-	check("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; leave out the type")
+	check("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is not a date component; write now().Year, Month, Day or Date")
+	check("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; remove the type")
 	check("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "",
 		"line 1, column 39: Place is not a spatial field; write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 	check("from Orders order by spatial.distance(spatial.wkt(P), spatial.point(91, 2))", "", "line 1, column 69: found 91, expected a latitude from -90 to 90")
 	check("from Orders where spatial.within(spatial.wkt(P), spatial.wkt('POINT'))", "",
-		"line 1, column 62: invalid shape: shape, character 6: want (; write it like POINT(lng lat) or POLYGON((…))")
+		"line 1, column 62: invalid shape: shape, character 6: expected (; write it like POINT(lng lat) or POLYGON((…))")
 	check("from Orders where spatial.within(spatial.wkt(P), spatial.circle(1, 2, 3, 'feet'))", "",
-		"line 1, column 74: \"feet\" is no unit; the units are 'Kilometers' and 'Miles'")
+		"line 1, column 74: unknown unit \"feet\"; the units are 'Kilometers' and 'Miles'")
 }

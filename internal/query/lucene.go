@@ -28,14 +28,14 @@ func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query 
 	}
 	q := p.parseClauses()
 	if p.unparsed != "" {
-		p.reject("there is a ) too many")
+		p.reject("unmatched )")
 	}
 	return q
 }
 
 func (p *luceneParser) reject(what string) {
-	p.t.reject(p.pos, "the text of lucene() cannot be read: "+what,
-		"its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
+	p.t.reject(p.pos, "invalid lucene() query: "+what,
+		"use Lucene syntax, or search(), startsWith() and fuzzy() instead")
 	p.unparsed = ""
 }
 
@@ -43,7 +43,7 @@ func (p *luceneParser) reject(what string) {
 // are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
 func (p *luceneParser) parseClauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
-		p.reject("it nests too deep")
+		p.reject("it is nested too deeply")
 	}
 	defer func() { p.depth-- }()
 	var must, should []inverted.Query
@@ -153,7 +153,7 @@ func (p *luceneParser) parseNumberSuffix(operator byte, fallback float64) float6
 	n, err := strconv.ParseFloat(p.unparsed[1:end], 64)
 	p.unparsed = p.unparsed[end:]
 	if err != nil && end > 1 {
-		p.reject(fmt.Sprintf("a number is needed behind %c", operator))
+		p.reject(fmt.Sprintf("expected a number after %c", operator))
 	}
 	return n
 }

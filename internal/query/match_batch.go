@@ -166,7 +166,7 @@ type BatchIncludes struct {
 }
 
 // errBatchFull aborts the output of one kind of included data.
-var errBatchFull = errors.New("too much is included")
+var errBatchFull = errors.New("included data exceeds the batch limit")
 
 // Includes reads the data that the items refer to from the current snapshot. It omits the documents
 // beyond batchIncludedBytesMax, and omits all counters or all time series if they exceed that

@@ -230,7 +230,7 @@ func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 	wantException("throw new Error('boom')", "line 2, column 36: Error: boom")
 	// the limit is per document; unused steps do not carry over
 	wantException("for (let i = 0; i < 6000; i++);", "10000 steps")
-	wantException("put('a', {})", "put() is not offered")
+	wantException("put('a', {})", "put() is not available")
 }
 
 func TestMatcher_CanceledContextIsNotADocumentError(t *testing.T) {
@@ -470,7 +470,7 @@ var rejectionCases = [][2]string{
 	{"from Users where Age > 1 ‸selct Name", "select"},
 	{"from Users where Name = ‸'open", "not closed"},
 	{"from Users as u where u.Tags.some‸(t => t", "not closed"},
-	{"from Users as u where u.Done‸]", "closes no bracket"},
+	{"from Users as u where u.Done‸]", "has no matching opening bracket"},
 	{"from Users as u where u.Name.trim() ‸in ('a')", "includes(value)"},
 	{"from Users as u where !(u.Done ‸and u.Old)", "write &&"},
 	{"from Users as u where u.Age +‸* 2", "unexpected token"},

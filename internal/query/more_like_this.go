@@ -55,7 +55,7 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		m.fields = append(m.fields, field)
 	}
 	if t.requirements != nil && len(m.fields) == 0 {
-		t.reject(c.Pos, "moreLikeThis does not know which fields to compare",
+		t.reject(c.Pos, "moreLikeThis has no fields to compare",
 			`name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
 	}
 	if c.Document == nil {

@@ -47,7 +47,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 		t.checkID(c)
 		o.By = inverted.ByID
 		if sortType > rql.OrderString {
-			t.reject(c.Pos, "IDs are always sorted as strings", "leave out the type")
+			t.reject(c.Pos, "IDs are always sorted as strings", "remove the type")
 		}
 	case "score":
 		o.By = inverted.ByScore
@@ -66,7 +66,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 		}
 	case "custom":
 		if sortType != rql.OrderDefault {
-			t.reject(c.Pos, "custom() has an order of its own", "leave out the type")
+			t.reject(c.Pos, "custom() defines its own order", "remove the type")
 		}
 	default:
 		t.orderByDistance(o, c)

@@ -176,7 +176,7 @@ func parseInstant(function string, v jsondoc.Value, fallback timeseries.Instant)
 	}
 	at, err := timestamp.ParseDate(v.Str())
 	if err != nil {
-		return 0, &patch.ArgumentError{Function: function, Reason: fmt.Sprintf("%.60s is no date", v.Raw())}
+		return 0, &patch.ArgumentError{Function: function, Reason: fmt.Sprintf("%.60s is not a valid date", v.Raw())}
 	}
 	return timeseries.InstantOf(at), nil
 }

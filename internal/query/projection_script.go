@@ -16,7 +16,7 @@ type ScriptsMissingError struct{}
 func (e *ScriptsMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ScriptsMissingError) Error() string {
-	return "the query has JavaScript in it, and this database runs no scripts"
+	return "the query contains JavaScript, but this database has no script engine"
 }
 
 // compileSelection compiles the program of the select clause, so that an invalid script fails

@@ -115,12 +115,12 @@ func TestSelect_RejectsInvalidTimeSeries(t *testing.T) {
 			t.Errorf("%s\n got %v\nwant %s", series, err, want)
 		}
 	}
-	const fields = "; there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
+	const fields = "; use Value, Values[n], Tag, Timestamp, or the tag's document after load Tag as …"
 	wantError("from X where Price > 1", "line 1, column 44: entries have no Price"+fields)
-	wantError("from X where Value > 'a'", "line 1, column 52: values of a time series are compared with numbers, not with 'a'")
-	wantError("from X between 'now' and null", "line 1, column 46: 'now' is no date; write one as '2024-03-01T10:00:00Z'")
-	wantError("from q.X", `line 1, column 36: "q" is no alias here; write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes`)
+	wantError("from X where Value > 'a'", "line 1, column 52: time series values can only be compared with numbers, not with 'a'")
+	wantError("from X between 'now' and null", "line 1, column 46: 'now' is not a valid date; write one as '2024-03-01T10:00:00Z'")
+	wantError("from q.X", `line 1, column 36: "q" is not a known alias; write from HeartRate, or qualify it with a from or load alias; put names with dots in quotes`)
 	wantError("from X group by 1h, Colour",
-		"line 1, column 51: entries cannot be grouped by Colour; group by the tag, or by a member of its document after load Tag as …")
-	wantError("from X offset 'soon'", `line 1, column 45: "soon" is no offset of time; write hours and minutes: '03:00'`)
+		"line 1, column 51: entries cannot be grouped by Colour; group by the tag, or by a field of its document after load Tag as …")
+	wantError("from X offset 'soon'", `line 1, column 45: "soon" is not a valid time offset; write hours and minutes: '03:00'`)
 }

@@ -224,10 +224,10 @@ func TestSelect_RejectsInvalidClauses(t *testing.T) {
 			t.Errorf("%s\n got %v\nwant %s", text, err, want)
 		}
 	}
-	wantError("from Orders select Freight as a, Company as a", `line 1, column 34: a second column "a"; rename one of them with as`)
+	wantError("from Orders select Freight as a, Company as a", `line 1, column 34: duplicate column "a"; rename one of them with as`)
 	wantError("from Orders select Freight as '@metadata'", `line 1, column 20: @metadata is reserved and cannot be a column name; rename the column with as`)
-	wantError("from Orders as o load Company as o select o.Name", `line 1, column 23: "o" is the alias of from already; each loaded document needs its own alias`)
-	wantError("from Orders load Company as c, Employee as c select c.Name", `line 1, column 32: a second alias "c"; each loaded document needs its own alias`)
+	wantError("from Orders as o load Company as o select o.Name", `line 1, column 23: "o" is already the alias of the from clause; each loaded document needs its own alias`)
+	wantError("from Orders load Company as c, Employee as c select c.Name", `line 1, column 32: duplicate alias "c"; each loaded document needs its own alias`)
 	wantError("from Orders select $p", "line 1, column 20: parameter $p has no value")
 }
 

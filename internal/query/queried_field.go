@@ -33,7 +33,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		}
 		info, err := x.Reader.Field(f.name)
 		if err != nil {
-			return nil, fmt.Errorf("look for field %s: %w", f.name, err)
+			return nil, fmt.Errorf("look up field %s: %w", f.name, err)
 		}
 		if info != nil && info.Options.Indexing == entry.No {
 			return nil, &InvalidError{

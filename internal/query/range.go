@@ -33,7 +33,7 @@ func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
 		return existsQuery(field)
 	case r.Low != nil && r.High != nil && r.Low.Kind() != r.High.Kind():
 		t.reject(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High),
-			"give both bounds in one kind")
+			"use the same type for both bounds")
 	}
 	return r
 }
@@ -42,7 +42,7 @@ func kindName(v *jsondoc.Value) string {
 	if v.Kind() == jsondoc.Number {
 		return "number"
 	}
-	return "text"
+	return "string"
 }
 
 // evalBound returns one end of a range, or nil if v is omitted, null, or the string noBoundText.
@@ -66,6 +66,6 @@ func (t *translator) evalBound(v rql.Value, noBoundText string) *jsondoc.Value {
 		return &text
 	case jsondoc.Array, jsondoc.Object:
 	}
-	t.reject(v.Position(), "an "+value.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
+	t.reject(v.Position(), "an "+value.Kind().String()+" cannot be used in a range comparison", "compare with a number or a string")
 	return nil
 }

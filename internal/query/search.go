@@ -172,7 +172,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 		row.Spatial = r.plan.lookup.spatialMetadata(hit, row)
 	}
 	if err != nil {
-		return false, fmt.Errorf("read %q, which index %q has found: %w", hit.ID, r.IndexName, err)
+		return false, fmt.Errorf("read %q, found by index %q: %w", hit.ID, r.IndexName, err)
 	}
 	return ok, nil
 }
@@ -187,7 +187,7 @@ func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err e
 }
 
 func (r *Result) wrapIndexError(err error) error {
-	return fmt.Errorf("ask index %q: %w", r.IndexName, err)
+	return fmt.Errorf("search index %q: %w", r.IndexName, err)
 }
 
 // storedFields reads the stored fields of one index entry.

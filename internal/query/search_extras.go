@@ -58,8 +58,8 @@ func (pl *planner) planSearchExtra(item rql.Include) {
 
 func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
 	h := highlight{name: x.Field.Text(), path: pl.relativePath(x.Field), postTags: highlightEndTag}
-	h.fragmentLength = int(pl.evalNumber(x.FragmentLength, "a number of characters from 1", 1, 1<<20))
-	h.fragmentCount = int(pl.evalNumber(x.FragmentCount, "a number of fragments from 1", 1, 1<<10))
+	h.fragmentLength = int(pl.evalNumber(x.FragmentLength, "a positive number of characters", 1, 1<<20))
+	h.fragmentCount = int(pl.evalNumber(x.FragmentCount, "a positive number of fragments", 1, 1<<10))
 	h.field = h.path
 	if t := pl.lookupTranslator; t != nil && t.requirements != nil {
 		h.field = t.indexField(x.Field, index.Search)

@@ -72,7 +72,7 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	case pl.err != nil:
 		return
 	case sel.hasColumn(name):
-		pl.reject(item.Pos, "a second column "+quote(name), "rename one of them with as")
+		pl.reject(item.Pos, "duplicate column "+quote(name), "rename one of them with as")
 	case name == metadataName && isWholeMetadata(value):
 		sel.wantsCustomMetadata = true
 		return
@@ -147,7 +147,7 @@ func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 		if f := pl.resolveField(path); len(f.steps) == 0 {
 			return documentID(f.loadNumber), rql.FormatValue(c)
 		}
-		pl.reject(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
+		pl.reject(c.Args[0].Position(), "id() works only on documents", "write id(), or pass it an alias from the from or load clause")
 	case "counter":
 		return pl.counterColumn(c)
 	case "cmpxchg":

@@ -33,7 +33,7 @@ func (pl *planner) counterColumn(c *rql.Call) (value columnValue, name string) {
 	if len(c.Args) > 1 {
 		path, ok := c.Args[0].(*rql.Path)
 		if !ok {
-			pl.reject(c.Args[0].Position(), "the first of two arguments of counter() is a document", "write an alias, or a field with an id")
+			pl.reject(c.Args[0].Position(), "with two arguments, the first argument of counter() must be a document", "write an alias, or a field with an id")
 			return nil, ""
 		}
 		v.owner = pl.resolveField(path)
@@ -103,11 +103,11 @@ func (pl *planner) stringOperand(v rql.Value) stringOperand {
 		if err != nil {
 			pl.fail(err)
 		} else if value.Kind() != jsondoc.String {
-			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Reason: "is not a text, as it has to be here"})
+			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Reason: "must be a string"})
 		}
 		return stringOperand{text: value.Str()}
 	}
-	pl.reject(v.Position(), "a text is needed here, not "+rql.FormatValue(v), "")
+	pl.reject(v.Position(), "expected a string, found "+rql.FormatValue(v), "")
 	return stringOperand{}
 }
 

@@ -96,8 +96,8 @@ func (pl *planner) resolveSeriesSource(p *rql.Path, params []string, s *seriesPl
 		s.from.loadNumber = f.loadNumber
 		return
 	}
-	pl.reject(p.Pos, quote(owner)+" is no alias here",
-		"write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
+	pl.reject(p.Pos, quote(owner)+" is not a known alias",
+		"write from HeartRate, or qualify it with a from or load alias; put names with dots in quotes")
 }
 
 func (pl *planner) planSeriesBound(v rql.Value, params []string, fallback timeseries.Instant) seriesBound {
@@ -140,7 +140,7 @@ func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeser
 	}
 	at, err := timestamp.ParseDate(text)
 	if err != nil {
-		pl.reject(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
+		pl.reject(v.Position(), rql.FormatValue(v)+" is not a valid date", "write one as '2024-03-01T10:00:00Z'")
 		return fallback
 	}
 	return timeseries.InstantOf(at)
@@ -155,7 +155,7 @@ func (pl *planner) evalUTCOffset(v rql.Value) timeseries.Instant {
 	}
 	shift, ok := timespan.Parse(bare)
 	if !ok && strings.Trim(bare, "0:") != "" && pl.err == nil {
-		pl.reject(v.Position(), quote(text)+" is no offset of time", "write hours and minutes: '03:00'")
+		pl.reject(v.Position(), quote(text)+" is not a valid time offset", "write hours and minutes: '03:00'")
 	}
 	if negative {
 		shift = -shift
@@ -184,7 +184,7 @@ func (pl *planner) planSeriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 		}
 	default:
 		pl.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(),
-			"group by the tag, or by a member of its document after load Tag as …")
+			"group by the tag, or by a field of its document after load Tag as …")
 	}
 }
 
@@ -257,7 +257,7 @@ type seriesCall struct {
 func (pl *planner) planSeriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {
 	call := &seriesCall{series: pl.planDeclaredSeries(d)}
 	if len(c.Args) > len(d.Params) {
-		pl.reject(c.Args[len(d.Params)].Position(), d.Name+"() takes fewer arguments", "")
+		pl.reject(c.Args[len(d.Params)].Position(), d.Name+"() has too many arguments", "")
 	}
 	for _, arg := range c.Args {
 		if path, ok := arg.(*rql.Path); ok {

@@ -34,7 +34,7 @@ func (pl *planner) planSeriesWhere(c rql.Condition, tagAlias string) seriesPredi
 	}
 	path := testedField(c)
 	if path == nil {
-		pl.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of entries", seriesFieldsHint)
+		pl.reject(c.Position(), rql.FormatCondition(c)+" is not supported on time series entries", seriesFieldsHint)
 		return nil
 	}
 	first := path.Segments[0]
@@ -59,7 +59,7 @@ func (pl *planner) planSeriesWhere(c rql.Condition, tagAlias string) seriesPredi
 	return nil
 }
 
-const seriesFieldsHint = "there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
+const seriesFieldsHint = "use Value, Values[n], Tag, Timestamp, or the tag's document after load Tag as …"
 
 func (pl *planner) planSeriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
 	predicates := make([]seriesPredicate, len(terms))
@@ -175,7 +175,7 @@ func (pl *planner) numberPredicate(c rql.Condition, getValue func(*timeseries.En
 				return f
 			}
 		}
-		pl.reject(v.Position(), "values of a time series are compared with numbers, not with "+rql.FormatValue(v), "")
+		pl.reject(v.Position(), "time series values can only be compared with numbers, not with "+rql.FormatValue(v), "")
 		return 0
 	})
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) {
@@ -222,6 +222,6 @@ func (pl *planner) comparisonPredicate(c rql.Condition, evalOperand func(rql.Val
 			return func(v float64) bool { return list[v] }
 		}
 	}
-	pl.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of values and times", "compare them, or use between or in")
+	pl.reject(c.Position(), rql.FormatCondition(c)+" is not supported on values and timestamps", "compare them, or use between or in")
 	return nil
 }

@@ -22,11 +22,11 @@ func (t *translator) translateSpatial(c *rql.Spatial) inverted.Query {
 	q := inverted.Spatial{Field: t.spatialField(c.Field), Relation: spatialRelations[c.Func]}
 	args := c.Shape.Args
 	if c.Error != nil {
-		t.evalNumber(c.Error, "an error from 0 to 1", 0, 1)
+		t.evalNumber(c.Error, "an error margin from 0 to 1", 0, 1)
 	}
 	switch c.Shape.Name {
 	case "spatial.circle":
-		q.Radius = t.evalNumber(args[0], "a radius from 0", 0, math.MaxFloat64)
+		q.Radius = t.evalNumber(args[0], "a non-negative radius", 0, math.MaxFloat64)
 		args = args[1:]
 		q.Unit = t.evalDistanceUnit(args[2:])
 	case "spatial.wkt":
@@ -58,7 +58,7 @@ func (t *translator) evalDistanceUnit(optionalArgs []rql.Value) inverted.Unit {
 		return inverted.Kilometers
 	}
 	if given {
-		t.reject(optionalArgs[0].Position(), fmt.Sprintf("%q is no unit", text), "the units are 'Kilometers' and 'Miles'")
+		t.reject(optionalArgs[0].Position(), fmt.Sprintf("unknown unit %q", text), "the units are 'Kilometers' and 'Miles'")
 	}
 	return inverted.UnitOfField
 }
@@ -132,7 +132,7 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 		o.Miles = t.evalDistanceUnit(args[1:]) == inverted.Miles
 	}
 	if len(c.Args) > 2 && !t.evalValue(c.Args[2]).IsNull() {
-		o.RoundTo = t.evalNumber(c.Args[2], "a distance from 0", 0, math.MaxFloat64)
+		o.RoundTo = t.evalNumber(c.Args[2], "a non-negative distance", 0, math.MaxFloat64)
 	}
 }
 

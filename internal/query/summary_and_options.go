@@ -95,13 +95,13 @@ func (pl *planner) evalOptions(v rql.Value) options {
 	if pl.err == nil && value.Kind() == jsondoc.String {
 		doc, err := jsondoc.Parse([]byte(value.Str()))
 		if err != nil {
-			pl.reject(v.Position(), "options are an object: "+err.Error(), "give a parameter, or its JSON in quotes")
+			pl.reject(v.Position(), "options must be an object: "+err.Error(), "pass a parameter, or JSON in quotes")
 			return options{}
 		}
 		value = doc.Root()
 	}
 	if pl.err == nil && value.Kind() != jsondoc.Object && !value.IsNull() {
-		pl.reject(v.Position(), "options are an object", "give a parameter, or its JSON in quotes")
+		pl.reject(v.Position(), "options must be an object", "pass a parameter, or JSON in quotes")
 	}
 	return options{value}
 }

@@ -59,7 +59,7 @@ func (pl *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
 			from = "[" + from + "].flat()[0]"
 		}
 		if !isIdentifier(item.Alias) {
-			pl.reject(item.Pos, item.Alias+" cannot be a variable of a script", "choose letters and digits")
+			pl.reject(item.Pos, item.Alias+" is not a valid script variable name", "use only letters and digits")
 		}
 		t.add("const ", item.Alias, "=", from, ";\n")
 		pl.loads = append(pl.loads, loadItem{alias: item.Alias, array: item.Array})

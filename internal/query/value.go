@@ -79,7 +79,7 @@ func (pl *planner) evalNumber(v rql.Value, want string, low, high float64) float
 // numberValue converts an RQL number, which may have forms that JSON does not allow: 007, 500_000.
 func (pl *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	if f, _ := v.Float64(); math.IsInf(f, 0) {
-		pl.reject(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
+		pl.reject(v.Pos, "the number "+v.Text+" is out of range", "the largest number is 1.7e308")
 		return jsondoc.Value{}
 	}
 	text := strings.ReplaceAll(v.Text, "_", "")
@@ -145,7 +145,7 @@ func (pl *planner) evalTimeCall(c *rql.Call, instant time.Time) jsondoc.Value {
 	for _, s := range c.Member {
 		part, ok := value.Member(s.Name)
 		if !ok {
-			pl.reject(c.Pos, quote(s.Name)+" is no part of a date", "write "+c.Name+"().Year, Month, Day or Date")
+			pl.reject(c.Pos, quote(s.Name)+" is not a date component", "write "+c.Name+"().Year, Month, Day or Date")
 			return part
 		}
 		value = part

@@ -51,7 +51,7 @@ func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 func (t *translator) translateAdvancedCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
-		factor := t.evalNumber(c.Factor, "a factor from 0", 0, math.MaxFloat64)
+		factor := t.evalNumber(c.Factor, "a non-negative factor", 0, math.MaxFloat64)
 		return inverted.Boost{Term: t.translateCondition(c.Term), Factor: factor}
 	case *rql.Intersect:
 		return inverted.Intersect{Terms: t.translateConditions(c.Terms)}
@@ -195,7 +195,7 @@ func (t *translator) regexPattern(text string, at rql.Pos) string {
 	}
 	if _, err := regexp.Compile(text); err != nil {
 		t.reject(at, "invalid pattern: "+strings.TrimPrefix(err.Error(), "error parsing regexp: "),
-			"its syntax is that of RE2, without look-around and references back")
+			"use RE2 syntax, which has no lookaround or backreferences")
 	}
 	if t.exact {
 		return text
@@ -213,13 +213,13 @@ func (t *translator) translateSearch(c *rql.Search) inverted.Query {
 }
 
 func (t *translator) translateProximity(c *rql.Proximity) inverted.Query {
-	distance := t.evalNumber(c.Distance, "a number of words from 0", 0, math.MaxInt32)
+	distance := t.evalNumber(c.Distance, "a non-negative number of words", 0, math.MaxInt32)
 	s, ok := t.translateSearch(c.Term).(inverted.Search)
 	if !ok {
 		return inverted.None{}
 	}
 	if strings.Contains(s.Text, "*") {
-		t.reject(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
+		t.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
 	if err := condition.CheckLength(c.Term.Terms, s.Text, "proximity", condition.ProximityBytesMax); err != nil {
 		t.fail(err)

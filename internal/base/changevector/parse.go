@@ -139,7 +139,7 @@ func (p *parser) insert(v Vector, e Entry, off int) (Vector, error) {
 	i, found := slices.BinarySearchFunc(v, e, compareKeys)
 	if found {
 		p.off = off
-		return nil, p.syntaxError("tag and database id of an earlier entry")
+		return nil, p.syntaxError("duplicate tag and database ID")
 	}
 	return slices.Insert(v, i, e), nil
 }

@@ -79,8 +79,8 @@ func TestParse_ReportsErrorAndOffset(t *testing.T) {
 	wantError("A:1-"+idA+" B:2-"+idA, 27, `expected "," between entries`)
 	wantError("A:1-"+idA+",", 27, noTag)
 	wantError(","+"A:1-"+idA, 0, noTag)
-	wantError("A:1-"+idA+", A:2-"+idA, 28, "tag and database id of an earlier entry")
-	wantError("B:1-"+idA+", A:2-"+idA+", B:2-"+idA, 56, "tag and database id of an earlier entry")
+	wantError("A:1-"+idA+", A:2-"+idA, 28, "duplicate tag and database ID")
+	wantError("B:1-"+idA+", A:2-"+idA+", B:2-"+idA, 56, "duplicate tag and database ID")
 }
 
 func TestParse_RefusesTooManyEntries(t *testing.T) {

@@ -85,7 +85,7 @@ func TestParse_ReportsPositionAndHint(t *testing.T) {
 	for text, want := range map[string]string{
 		"":              `position 1: the minute is missing; use minute, hour`,
 		"0 2 * *":       `position 8: the day of week is missing`,
-		"0 0 2 * * *":   `position 11: it has 6 fields, and there are none for seconds`,
+		"0 0 2 * * *":   `position 11: it has 6 fields, but seconds and years are not supported`,
 		"0 1,24 * * *":  `position 5: "24" is not a valid hour; use 0 to 23`,
 		"0 1, * * *":    `position 5: "" is not a valid hour`,
 		"*/90 * * * *":  `position 3: "90" is not a step for the minute; use 1 to 60`,

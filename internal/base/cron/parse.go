@@ -121,7 +121,7 @@ func parse(text string) (s Schedule, err *SyntaxError) {
 	case len(tokens) < len(fields):
 		return s, token{offset: len(text)}.syntaxError("the "+fields[len(tokens)].name+" is missing", fiveFieldsHint)
 	case len(tokens) > len(fields):
-		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(tokens)),
+		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, but seconds and years are not supported", len(tokens)),
 			fiveFieldsHint)
 	}
 	for i, dst := range []*bitset{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {

@@ -22,13 +22,13 @@ func (p *Parser) Check(b []byte) (Doc, error) {
 	}
 	out, err := p.Append(p.out[:0], text)
 	if err != nil {
-		return nil, &CorruptError{Off: len(b) - len(text), Msg: "the text is not JSON that we take: " + err.Error()}
+		return nil, &CorruptError{Off: len(b) - len(text), Msg: "the stored text is not valid JSON: " + err.Error()}
 	}
 	if cap(out) <= scratchBytesMax {
 		p.out = out
 	}
 	if !bytes.Equal(out, b) {
-		return nil, &CorruptError{Off: firstDifference(out, b), Msg: "the bytes are not what the text is encoded as"}
+		return nil, &CorruptError{Off: firstDifference(out, b), Msg: "the stored bytes do not match the encoding of the text"}
 	}
 	return Doc(b), nil
 }
@@ -36,21 +36,21 @@ func (p *Parser) Check(b []byte) (Doc, error) {
 // extractText validates the header of b and returns the JSON text inside b.
 func extractText(b []byte) ([]byte, error) {
 	if len(b) < headerFixedBytes+widthMin {
-		return nil, &CorruptError{Off: len(b), Msg: "the bytes end in the header"}
+		return nil, &CorruptError{Off: len(b), Msg: "truncated header"}
 	}
 	if b[0] != formatMagic {
-		return nil, &CorruptError{Off: 0, Msg: "the bytes do not begin as a document does"}
+		return nil, &CorruptError{Off: 0, Msg: "invalid document header"}
 	}
 	if b[1] > widthMax-widthMin {
-		return nil, &CorruptError{Off: 1, Msg: "the width of offsets is none that we write"}
+		return nil, &CorruptError{Off: 1, Msg: "invalid offset width"}
 	}
 	d := Doc(b)
 	start := d.textOff()
 	if start > len(b) {
-		return nil, &CorruptError{Off: len(b), Msg: "the bytes end in the header"}
+		return nil, &CorruptError{Off: len(b), Msg: "truncated header"}
 	}
 	if d.textBytes() > len(b)-start {
-		return nil, &CorruptError{Off: headerFixedBytes, Msg: "the text is said to be longer than the bytes"}
+		return nil, &CorruptError{Off: headerFixedBytes, Msg: "text length exceeds the size of the data"}
 	}
 	return b[start : start+d.textBytes()], nil
 }

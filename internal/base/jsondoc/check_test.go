@@ -59,13 +59,13 @@ func TestCheck_ReportsOffset(t *testing.T) {
 			t.Errorf("Check(%x): got %v, want %s", b, err, want)
 		}
 	}
-	wantError(nil, `stored document, byte 0: the bytes end in the header`)
-	wantError([]byte(`{"a":1}`), `stored document, byte 0: the bytes do not begin as a document does`)
-	wantError([]byte{0xD1, 3, 1, 0, '1'}, `stored document, byte 1: the width of offsets is none that we write`)
-	wantError([]byte{0xD1, 2, 1, 0}, `stored document, byte 4: the bytes end in the header`)
-	wantError([]byte{0xD1, 0, 2, 0, '1'}, `stored document, byte 2: the text is said to be longer than the bytes`)
-	wantError([]byte{0xD1, 0, 0, 0}, `stored document, byte 4: the text is not JSON that we take: line 1, column 1: the text is empty`)
-	wantError([]byte{0xD1, 0, 2, 0, ' ', '1'}, `stored document, byte 2: the bytes are not what the text is encoded as`)
-	wantError([]byte{0xD1, 1, 1, 0, 0, '1'}, `stored document, byte 1: the bytes are not what the text is encoded as`)
-	wantError([]byte{0xD1, 0, 1, 0, '1', 0}, `stored document, byte 5: the bytes are not what the text is encoded as`)
+	wantError(nil, `stored document, byte 0: truncated header`)
+	wantError([]byte(`{"a":1}`), `stored document, byte 0: invalid document header`)
+	wantError([]byte{0xD1, 3, 1, 0, '1'}, `stored document, byte 1: invalid offset width`)
+	wantError([]byte{0xD1, 2, 1, 0}, `stored document, byte 4: truncated header`)
+	wantError([]byte{0xD1, 0, 2, 0, '1'}, `stored document, byte 2: text length exceeds the size of the data`)
+	wantError([]byte{0xD1, 0, 0, 0}, `stored document, byte 4: the stored text is not valid JSON: line 1, column 1: the text is empty`)
+	wantError([]byte{0xD1, 0, 2, 0, ' ', '1'}, `stored document, byte 2: the stored bytes do not match the encoding of the text`)
+	wantError([]byte{0xD1, 1, 1, 0, 0, '1'}, `stored document, byte 1: the stored bytes do not match the encoding of the text`)
+	wantError([]byte{0xD1, 0, 1, 0, '1', 0}, `stored document, byte 5: the stored bytes do not match the encoding of the text`)
 }

@@ -119,12 +119,12 @@ func entryIndex(v Value, path []string, i int) (int, error) {
 	case Array:
 		n, err := strconv.Atoi(path[i])
 		if err != nil || n < 0 || n > v.Len() {
-			msg := "not the number of an element: the array has " + strconv.Itoa(v.Len())
+			msg := "invalid array index: the array has length " + strconv.Itoa(v.Len())
 			return 0, &PathError{Path: path, At: i, Msg: msg}
 		}
 		return n, nil
 	default:
-		return 0, &PathError{Path: path, At: i, Msg: "there is a " + v.Kind().String() + ", not an object or array"}
+		return 0, &PathError{Path: path, At: i, Msg: "the parent is a " + v.Kind().String() + ", not an object or array"}
 	}
 }
 

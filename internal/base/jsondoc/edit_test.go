@@ -66,11 +66,11 @@ func TestSet_RejectsInvalidInput(t *testing.T) {
 			t.Errorf("Set(%s, %q, %s): got %v, want %s", text, path, value, err, want)
 		}
 	}
-	wantError(`{"a":1}`, "a", `[1,]`, `line 1, column 4: expected a value, found "]" (leave out the comma before it)`)
-	wantError(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: there is a number, not an object or array`)
-	wantError(`{"a":[1]}`, "a.2", `1`, `path ["a" "2"], part 2: not the number of an element: the array has 1`)
-	wantError(`{"a":[1]}`, "a.x", `1`, `path ["a" "x"], part 2: not the number of an element: the array has 1`)
-	wantError(`{"a":[1]}`, "a.-1", `1`, `path ["a" "-1"], part 2: not the number of an element: the array has 1`)
+	wantError(`{"a":1}`, "a", `[1,]`, `line 1, column 4: expected a value, found "]" (remove the comma before it)`)
+	wantError(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: found a JSON number, not an object or array`)
+	wantError(`{"a":[1]}`, "a.2", `1`, `path ["a" "2"], part 2: invalid array index: the array has length 1`)
+	wantError(`{"a":[1]}`, "a.x", `1`, `path ["a" "x"], part 2: invalid array index: the array has length 1`)
+	wantError(`{"a":[1]}`, "a.-1", `1`, `path ["a" "-1"], part 2: invalid array index: the array has length 1`)
 	wantError(`{"a":{}}`, "a.b.\xFF", `1`, `path ["a" "b" "\xff"], part 3: the name is not UTF-8`)
 }
 

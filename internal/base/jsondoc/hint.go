@@ -4,12 +4,12 @@ import "strings"
 
 const (
 	hintComment       = "JSON has no comments"
-	hintQuotes        = "strings stand in double quotes"
+	hintQuotes        = "strings must be in double quotes"
 	hintNames         = "put the property name in double quotes"
-	hintTrailingComma = "leave out the comma before it"
+	hintTrailingComma = "remove the comma before it"
 	hintMissingComma  = "a comma is missing before it"
 	hintNaN           = "JSON has no NaN and no Infinity: use null or a string"
-	hintTruncated     = "is the text cut off?"
+	hintTruncated     = "is the input truncated?"
 )
 
 // hint suggests a fix if the unexpected token at offset i looks like a common mistake. Otherwise it
@@ -77,7 +77,7 @@ func (p *Parser) nameHint(i int) string {
 	case c == '}' && p.previousNonSpace(i) == ',':
 		return hintTrailingComma
 	case c == ',':
-		return "there is a comma too many"
+		return "remove the extra comma"
 	}
 	return ""
 }
@@ -103,9 +103,9 @@ func (p *Parser) commaHint(i int, want expectation) string {
 	case c == ';':
 		return "write a comma instead"
 	case c == ']':
-		return "the innermost bracket that is open is {"
+		return "the innermost open bracket is {"
 	case c == '}':
-		return "the innermost bracket that is open is ["
+		return "the innermost open bracket is ["
 	case c == ':' && want == expectCommaOrBracket:
 		return "only objects have names: use { } instead of [ ]"
 	case c == '\'':
@@ -120,7 +120,7 @@ func (p *Parser) commaHint(i int, want expectation) string {
 func (p *Parser) endHint(i int) string {
 	switch p.input[i] {
 	case ']', '}':
-		return "there is a closing bracket too many"
+		return "remove the extra closing bracket"
 	case '{', '[', ',':
 		return "send one document at a time"
 	}

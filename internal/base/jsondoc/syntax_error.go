@@ -26,7 +26,7 @@ var expectations = [...]string{
 	expectColon:          `expected ":" after the property name`,
 	expectCommaOrBrace:   `expected "," or "}" after the property`,
 	expectCommaOrBracket: `expected "," or "]" after the element`,
-	expectEnd:            "expected nothing more behind the document",
+	expectEnd:            "expected nothing after the document",
 }
 
 func (p *Parser) syntaxError(off int, msg, hint string) error {
@@ -75,11 +75,11 @@ func (p *Parser) word(i int) string {
 func isLetter(c byte) bool { return (c|0x20)-'a' < 26 }
 
 func (p *Parser) depthError(i int) error {
-	return p.syntaxError(i, fmt.Sprintf("arrays and objects lie more than %d deep", DepthMax), "")
+	return p.syntaxError(i, fmt.Sprintf("arrays and objects are nested more than %d levels deep", DepthMax), "")
 }
 
 func (p *Parser) utf8Error(i int) error {
-	msg := fmt.Sprintf("the byte 0x%02x is not UTF-8 here", p.input[i])
+	msg := fmt.Sprintf("invalid UTF-8 byte 0x%02x", p.input[i])
 	return p.syntaxError(i, msg, "send the text in UTF-8")
 }
 
@@ -91,11 +91,11 @@ func (p *Parser) controlCharError(i, start int) error {
 	}
 	switch c := p.input[i]; c {
 	case '\n', '\r':
-		return p.syntaxError(i, "a line break stands in a string", `write it as \n, or close the string before it`)
+		return p.syntaxError(i, "unescaped line break in a string", `write it as \n, or close the string before it`)
 	case '\t':
-		return p.syntaxError(i, "a tab stands in a string", `write it as \t`)
+		return p.syntaxError(i, "unescaped tab in a string", `write it as \t`)
 	default:
-		return p.syntaxError(i, fmt.Sprintf("the control character 0x%02x stands in a string", c),
+		return p.syntaxError(i, fmt.Sprintf("unescaped control character 0x%02x in a string", c),
 			fmt.Sprintf(`write it as \u%04x`, c))
 	}
 }
@@ -115,11 +115,11 @@ func (p *Parser) escapeError(i, start int) error {
 	case 'u':
 		return p.syntaxError(i, `\u is not followed by four hexadecimal digits`, "")
 	case 'x':
-		return p.syntaxError(i, `there is no escape \x`, `write \u00 and two hexadecimal digits`)
+		return p.syntaxError(i, `invalid escape sequence \x`, `write \u00 and two hexadecimal digits`)
 	case '\'':
-		return p.syntaxError(i, `there is no escape \'`, "a single quote needs no backslash")
+		return p.syntaxError(i, `invalid escape sequence \'`, "a single quote needs no backslash")
 	}
-	return p.syntaxError(i, fmt.Sprintf(`there is no escape \%c`, r), `a backslash itself is written \\`)
+	return p.syntaxError(i, fmt.Sprintf(`invalid escape sequence \%c`, r), `write a literal backslash as \\`)
 }
 
 // numberError returns the error for the number at start, whose scan failed at offset i.
@@ -133,7 +133,7 @@ func (p *Parser) numberError(start, i int) error {
 		return p.syntaxError(start, "a minus sign without digits", p.numberHint(i))
 	}
 	if p.input[digitsStart] == '0' && i > digitsStart+1 && isDigit(p.input[digitsStart+1]) {
-		return p.syntaxError(start, "number "+number+" has a leading zero", "leave it out, or make the number a string")
+		return p.syntaxError(start, "number "+number+" has a leading zero", "remove it, or make the number a string")
 	}
 	return p.syntaxError(start, "number "+number+" ends without digits", "")
 }

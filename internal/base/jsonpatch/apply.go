@@ -23,7 +23,7 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 	case "test":
 		v, err := o.find(d, o.path)
 		if err == nil && !equal(v, o.value) {
-			failed := o.newError("the document has another value there")
+			failed := o.newError("the document has a different value at this path")
 			failed.TestFailed = true
 			return nil, failed
 		}
@@ -81,12 +81,12 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 		return jsondoc.Set(d, o.path, value)
 	case jsondoc.Array:
 	default:
-		return nil, o.newError("there is a " + parent.Kind().String() + " above, which has no fields")
+		return nil, o.newError("the parent is a " + parent.Kind().String() + ", which has no fields")
 	}
 	i := parent.Len()
 	if last != "-" {
 		if i = parseIndex(last); i < 0 || i > parent.Len() {
-			return nil, o.newError("the array above has " + strconv.Itoa(parent.Len()) + " elements")
+			return nil, o.newError("the parent array has " + strconv.Itoa(parent.Len()) + " elements")
 		}
 	}
 	if i == parent.Len() {

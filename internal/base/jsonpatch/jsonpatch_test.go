@@ -96,7 +96,7 @@ func TestApply_ReportsFailedTestsAndInvalidPatches(t *testing.T) {
 	wantError(fault.Invalid, "begin with /", `[{"op":"remove","path":"foo"}]`)
 	wantError(fault.Invalid, `"value" is missing`, `[{"op":"add","path":"/foo"}]`)
 	wantError(fault.Invalid, `"from" is missing`, `[{"op":"copy","path":"/foo"}]`)
-	wantError(fault.Invalid, "there are add", `[{"op":"spam","path":"/foo"}]`)
+	wantError(fault.Invalid, "must be add", `[{"op":"spam","path":"/foo"}]`)
 	wantError(fault.Invalid, `"op" is missing`, `[5]`)
 	wantError(fault.Invalid, "an array", `{}`)
 }

@@ -44,7 +44,7 @@ func (e *Error) Error() string {
 // Parse parses an array of operations. The operations alias the document that contains list.
 func Parse(list jsondoc.Value) ([]Operation, error) {
 	if list.Kind() != jsondoc.Array || list.Len() > OperationsMax {
-		return nil, &Error{Reason: fmt.Sprintf("a patch is an array of at most %d operations", OperationsMax)}
+		return nil, &Error{Reason: fmt.Sprintf("a patch must be an array of at most %d operations", OperationsMax)}
 	}
 	operations := make([]Operation, 0, list.Len())
 	for item := range list.Items() {
@@ -76,7 +76,7 @@ func (o *Operation) parse(v jsondoc.Value) (err error) {
 			return o.newError(`"value" is missing`)
 		}
 	default:
-		return o.newError("there are add, remove, replace, move, copy and test")
+		return o.newError("the operation must be add, remove, replace, move, copy or test")
 	}
 	return err
 }

@@ -51,7 +51,7 @@ func (Value) MarshalText() ([]byte, error) { return []byte(Mask), nil }
 // written back cannot overwrite its secret with the placeholder.
 func (v *Value) UnmarshalText(text []byte) error {
 	if string(text) == Mask {
-		return errors.New("the value " + Mask + " only stands for a secret: send the secret itself")
+		return errors.New("the value " + Mask + " is only a placeholder for a secret: send the secret itself")
 	}
 	*v = New(string(text))
 	return nil

@@ -14,5 +14,5 @@ func (e *CorruptError) Error() string { return "sort key, " + e.What + ": " + e.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func truncatedError(what string) error {
-	return &CorruptError{What: what, Msg: "the bytes end too early"}
+	return &CorruptError{What: what, Msg: "unexpected end of key"}
 }

@@ -26,7 +26,7 @@ func DecodeKind(src []byte) (k Kind, rest []byte, err error) {
 	case Null, False, True, Number, String:
 		return k, src[1:], nil
 	}
-	return 0, src, &CorruptError{What: "kind", Msg: "no such marker"}
+	return 0, src, &CorruptError{What: "kind", Msg: "unknown marker"}
 }
 
 // AppendNull appends the marker for null, which sorts before every other marker.

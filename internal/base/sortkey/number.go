@@ -38,7 +38,7 @@ func DecodeFloat64(src []byte) (x float64, rest []byte, err error) {
 	}
 	x = math.Float64frombits(u)
 	if math.IsNaN(x) && u != math.Float64bits(math.NaN()) {
-		return 0, src, &CorruptError{What: "float64", Msg: "a NaN that is never written"}
+		return 0, src, &CorruptError{What: "float64", Msg: "non-canonical NaN"}
 	}
 	return x, rest, nil
 }

@@ -201,30 +201,30 @@ func TestDecode_RejectsInvalidInput(t *testing.T) {
 		}
 	}
 	_, _, err := sortkey.DecodeUint64(make([]byte, 7))
-	wantError(err, "sort key, uint64: the bytes end too early")
+	wantError(err, "sort key, uint64: unexpected end of key")
 	_, _, err = sortkey.DecodeInt64(nil)
-	wantError(err, "sort key, int64: the bytes end too early")
+	wantError(err, "sort key, int64: unexpected end of key")
 	_, _, err = sortkey.DecodeFloat64(nil)
-	wantError(err, "sort key, float64: the bytes end too early")
+	wantError(err, "sort key, float64: unexpected end of key")
 	_, _, err = sortkey.DecodeFloat64(bytes.Repeat([]byte{0xFF}, 8))
-	wantError(err, "sort key, float64: a NaN that is never written")
+	wantError(err, "sort key, float64: non-canonical NaN")
 	dst, rest, err := sortkey.DecodeString([]byte("d"), []byte("a\x00\xFFb"))
-	wantError(err, "sort key, string: the bytes end too early")
+	wantError(err, "sort key, string: unexpected end of key")
 	if string(dst) != "d" || len(rest) != 4 {
 		t.Errorf("failed DecodeString returned dst %q, rest %q; want both inputs unchanged", dst, rest)
 	}
 	_, _, err = sortkey.DecodeString(nil, []byte("a\x00"))
-	wantError(err, "sort key, string: the bytes end too early")
+	wantError(err, "sort key, string: unexpected end of key")
 	_, _, err = sortkey.DecodeString(nil, []byte("a\x00\x02"))
-	wantError(err, "sort key, string: a zero byte is neither escaped nor the end")
+	wantError(err, "sort key, string: a zero byte is neither escaped nor a terminator")
 	_, _, err = sortkey.DecodeKind([]byte{0})
-	wantError(err, "sort key, kind: no such marker")
+	wantError(err, "sort key, kind: unknown marker")
 	_, _, err = sortkey.DecodeBool(sortkey.AppendNull(nil))
 	wantError(err, "sort key, bool: the marker of another kind")
 	_, err = sortkey.DecodeNull(sortkey.AppendBool(nil, true))
 	wantError(err, "sort key, null: the marker of another kind")
 	_, err = sortkey.DecodeNull(nil)
-	wantError(err, "sort key, kind: the bytes end too early")
+	wantError(err, "sort key, kind: unexpected end of key")
 }
 
 // FuzzDecode checks that the decoders never panic, and accept only the exact output of the

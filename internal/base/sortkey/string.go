@@ -39,7 +39,7 @@ func DecodeString(dst, src []byte) (s, rest []byte, err error) {
 		case escapedZero:
 			s = append(s, rest[:i+1]...)
 		default:
-			return dst, src, &CorruptError{What: "string", Msg: "a zero byte is neither escaped nor the end"}
+			return dst, src, &CorruptError{What: "string", Msg: "a zero byte is neither escaped nor a terminator"}
 		}
 		rest = rest[i+2:]
 	}

@@ -65,11 +65,11 @@ func (c *checker) checkAttachment(row *table.Row, a *Attachment) error {
 		return corruptRow(row, err.Error())
 	}
 	if !bytes.Equal(docrow.AppendFolded(nil, a.Name), row.Field(fieldNameKey)) {
-		return corruptRow(row, "its key is not its name in lower case")
+		return corruptRow(row, "its key does not match its lowercase name")
 	}
 	b, ok, err := c.store.blobs.Get(c.tx, a.Hash)
 	if err == nil && (!ok || b.Length != a.Length) {
-		err = corruptRow(row, "there is no such content of that length")
+		err = corruptRow(row, "its content is missing or has a different length")
 	}
 	return err
 }
@@ -91,7 +91,7 @@ func (c *checker) checkRevisions(lists iter.Seq2[[]byte, error]) {
 	}
 	if stored, err := readRevisionRefs(c.tx); err != nil || stored != found {
 		c.report(&CorruptError{
-			Where: stateTree, Key: revisionRefsKey, Reason: fmt.Sprintf("it says %d, revisions hold %d (%v)", stored, found, err),
+			Where: stateTree, Key: revisionRefsKey, Reason: fmt.Sprintf("stored reference count is %d, but revisions hold %d (%v)", stored, found, err),
 		})
 	}
 }
@@ -104,12 +104,12 @@ func (c *checker) checkBlobs() {
 		}
 		if found := c.references[b.Hash]; found != b.References {
 			c.report(&CorruptError{
-				Where: "blobs", Key: b.Hash.String(), Reason: fmt.Sprintf("it counts %d references, there are %d", b.References, found),
+				Where: "blobs", Key: b.Hash.String(), Reason: fmt.Sprintf("stored reference count is %d, but found %d", b.References, found),
 			})
 		}
 		delete(c.references, b.Hash)
 	}
 	for hash, n := range c.references {
-		c.report(&CorruptError{Where: "blobs", Key: hash.String(), Reason: fmt.Sprintf("the content is missing, there are %d references", n)})
+		c.report(&CorruptError{Where: "blobs", Key: hash.String(), Reason: fmt.Sprintf("the content is missing but has %d references", n)})
 	}
 }

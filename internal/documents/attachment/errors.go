@@ -16,7 +16,7 @@ func VectorMismatch(document, name, expected, actual string) error {
 	}
 	wanted := "with change vector " + expected
 	if expected == "" {
-		wanted = "not to be there"
+		wanted = "not to exist"
 	}
 	return fault.Errorf(fault.Conflict,
 		"Attachment %s of document %s %s, but was expected %s. Optimistic concurrency violation, "+

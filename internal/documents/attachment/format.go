@@ -77,7 +77,7 @@ func encodeFields(a *Attachment, documentID []byte) [][]byte {
 // decodeRow decodes an attachment row.
 func decodeRow(row *table.Row) (Attachment, error) {
 	if len(row.Field(fieldEtag)) != 8 || len(row.Field(fieldLength)) != 8 || len(row.Field(fieldHash)) != len(blob.Hash{}) {
-		return Attachment{}, corruptRow(row, "a field has another length")
+		return Attachment{}, corruptRow(row, "invalid field length")
 	}
 	return Attachment{
 		Name: string(row.Field(fieldName)), ContentType: string(row.Field(fieldContentType)),

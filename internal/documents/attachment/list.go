@@ -39,7 +39,7 @@ func ParseList(list []byte) ([]Attachment, error) {
 	const shownBytesMax = 80
 	attachments, ok := attachrow.ParseList(list)
 	if !ok {
-		return nil, &CorruptError{Where: "@attachments", Key: string(list[:min(shownBytesMax, len(list))]), Reason: "it is no list of attachments"}
+		return nil, &CorruptError{Where: "@attachments", Key: string(list[:min(shownBytesMax, len(list))]), Reason: "invalid attachment list"}
 	}
 	return attachments, nil
 }

@@ -83,7 +83,7 @@ func readRevisionRefs(tx storage.Tx) (int64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &CorruptError{Where: stateTree, Key: revisionRefsKey, Reason: "a number has another length"}
+		return 0, &CorruptError{Where: stateTree, Key: revisionRefsKey, Reason: "stored number has an invalid length"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), nil
 }

@@ -124,7 +124,7 @@ func addRevisionRefs(tx *storage.WriteTx, n int64) error {
 		return err
 	}
 	if count += n; count < 0 {
-		return &CorruptError{Where: stateTree, Key: revisionRefsKey, Reason: "the number would fall below zero"}
+		return &CorruptError{Where: stateTree, Key: revisionRefsKey, Reason: "the count would become negative"}
 	}
 	tree, err := tx.WriteTree(stateTree)
 	if err != nil {

@@ -59,11 +59,11 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 		return err
 	}
 	if Hash(h.Sum(nil)) != b.Hash {
-		return r.corruptError("the content has another hash")
+		return r.corruptError("content hash mismatch")
 	}
 	if _, hasExtraChunk, err := s.chunks.Get(tx, b.Number.chunkKey(b.Chunks())); err != nil || hasExtraChunk {
 		if err == nil {
-			err = r.corruptError("there are more chunks than its length tells of")
+			err = r.corruptError("it has more chunks than its length requires")
 		}
 		return err
 	}
@@ -81,13 +81,13 @@ func (s *Store) checkUnreferenced(tx storage.Tx, streams map[Number]bool, yield 
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		if len(c.Key()) != 8 || len(c.Value()) != 1 || c.Value()[0] > streamGarbage {
-			if !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("entry %x is %x", c.Key(), c.Value())}) {
+			if !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("invalid entry %x with value %x", c.Key(), c.Value())}) {
 				return false
 			}
 			continue
 		}
 		n := Number(binary.BigEndian.Uint64(c.Key()))
-		if streams[n] && !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("number %d is a blob's too", n)}) {
+		if streams[n] && !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("number %d is also used by a blob", n)}) {
 			return false
 		}
 		streams[n] = true
@@ -109,7 +109,7 @@ func (s *Store) checkChunks(tx storage.Tx, streams map[Number]bool, yield func(e
 		if len(key) == 12 && streams[Number(binary.BigEndian.Uint64(key))] {
 			continue
 		}
-		if !yield(&CorruptError{Where: chunksTable, Reason: fmt.Sprintf("chunk %x belongs to nothing", key)}) {
+		if !yield(&CorruptError{Where: chunksTable, Reason: fmt.Sprintf("chunk %x is orphaned", key)}) {
 			return
 		}
 	}

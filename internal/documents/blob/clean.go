@@ -29,7 +29,7 @@ func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream,
 		c := tree.Cursor()
 		for ok := c.First(); ok; ok = c.Next() {
 			if len(c.Key()) != 8 || len(c.Value()) != 1 {
-				yield(UnreferencedStream{}, &CorruptError{Where: unreferencedTree, Reason: "an entry has another length"})
+				yield(UnreferencedStream{}, &CorruptError{Where: unreferencedTree, Reason: "invalid entry length"})
 				return
 			}
 			if !yield(UnreferencedStream{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == streamUpload}, nil) {

@@ -29,7 +29,7 @@ type UploadError struct{ Number Number }
 func (e *UploadError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UploadError) Error() string {
-	return fmt.Sprintf("number %d is no upload, or none any more", e.Number)
+	return fmt.Sprintf("upload %d does not exist or has ended", e.Number)
 }
 
 // MissingError reports that no blob has the given hash.

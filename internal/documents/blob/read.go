@@ -140,7 +140,7 @@ func (b Blob) SeekFrom(current, offset int64, whence int) (int64, error) {
 		offset += b.Length
 	}
 	if offset < 0 {
-		return current, errors.New("seek to a place before the beginning")
+		return current, errors.New("seek to a negative position")
 	}
 	return offset, nil
 }

@@ -51,11 +51,11 @@ func (b *Blob) fields() [][]byte {
 func decodeRow(row *table.Row) (Blob, error) {
 	for _, f := range [...]int{fieldNumber, fieldLength, fieldReferences} {
 		if len(row.Field(f)) != 8 {
-			return Blob{}, &CorruptError{Where: blobsTable, Reason: "a number has another length"}
+			return Blob{}, &CorruptError{Where: blobsTable, Reason: "stored number has an invalid length"}
 		}
 	}
 	if len(row.Field(fieldHash)) != len(Hash{}) {
-		return Blob{}, &CorruptError{Where: blobsTable, Reason: "a hash has another length"}
+		return Blob{}, &CorruptError{Where: blobsTable, Reason: "invalid hash length"}
 	}
 	b := Blob{
 		Hash: Hash(row.Field(fieldHash)), Number: Number(binary.BigEndian.Uint64(row.Field(fieldNumber))),
@@ -63,7 +63,7 @@ func decodeRow(row *table.Row) (Blob, error) {
 		References: int64(binary.BigEndian.Uint64(row.Field(fieldReferences))),
 	}
 	if b.Length < 0 || b.References < 1 || b.Number == 0 {
-		return Blob{}, &CorruptError{Where: blobsTable, Hash: b.Hash.String(), Reason: "a number makes no sense"}
+		return Blob{}, &CorruptError{Where: blobsTable, Hash: b.Hash.String(), Reason: "invalid length, reference count or blob number"}
 	}
 	return b, nil
 }

@@ -21,7 +21,7 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 	}
 	if ok {
 		if len(value) != 8 {
-			return 0, &CorruptError{Where: stateTree, Reason: "a number has another length"}
+			return 0, &CorruptError{Where: stateTree, Reason: "stored number has an invalid length"}
 		}
 		next = Number(binary.BigEndian.Uint64(value))
 	}

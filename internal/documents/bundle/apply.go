@@ -27,7 +27,7 @@ func decodeRemoteRow(rowKind string, data []byte, validate func(*row.Row) string
 		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", rowKind, reason)
 	}
 	if len(rest) > 0 {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", rowKind)
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: it has trailing data", rowKind)
 	}
 	return r, nil
 }

@@ -28,7 +28,7 @@ func (s *Store) Bookmark(tx storage.Tx, key BookmarkKey) (int64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &docstore.CorruptDocumentError{Where: bookmarksTree, Key: string(key[:]), Reason: "it does not have 8 bytes"}
+		return 0, &docstore.CorruptDocumentError{Where: bookmarksTree, Key: string(key[:]), Reason: "it is not 8 bytes long"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), nil
 }
@@ -43,7 +43,7 @@ func (s *Store) Bookmarks(tx storage.Tx) (keys []BookmarkKey, err error) {
 	for ok := c.First(); ok; ok = c.Next() {
 		if len(c.Key()) != len(BookmarkKey{}) {
 			return nil, &docstore.CorruptDocumentError{
-				Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Reason: "its key does not have 16 bytes",
+				Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Reason: "its key is not 16 bytes long",
 			}
 		}
 		keys = append(keys, BookmarkKey(c.Key()))

@@ -38,7 +38,7 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 			if err == nil && !bytes.Equal(list, d.Extensions.Attachments) {
 				err = &docstore.CorruptDocumentError{
 					Where: "documents", Key: d.ID,
-					Reason: fmt.Sprintf("it lists attachments %s, there are %s", d.Extensions.Attachments, list),
+					Reason: fmt.Sprintf("it lists attachments %s, but has %s", d.Extensions.Attachments, list),
 				}
 			}
 			if err != nil && !yield(err) {
@@ -67,7 +67,7 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 			}
 		}
 		if stored := s.attachments.Count(tx); stored != accountedFor {
-			yield(&docstore.CorruptDocumentError{Where: "attachments", Reason: fmt.Sprintf("there are %d, documents list %d", stored, accountedFor)})
+			yield(&docstore.CorruptDocumentError{Where: "attachments", Reason: fmt.Sprintf("found %d attachments, but documents list %d", stored, accountedFor)})
 		}
 	}
 }

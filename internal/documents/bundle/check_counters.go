@@ -28,7 +28,7 @@ func (s *Store) checkCounters(tx storage.Tx) iter.Seq[error] {
 			}
 			names, err := s.counterNames(tx, foldID(doc.ID))
 			if err == nil && !bytes.Equal(names, doc.Extensions.Counters) {
-				err = fault.Errorf(fault.Corrupt, "document %q: it tells of the counters %s, there are %s",
+				err = fault.Errorf(fault.Corrupt, "document %q: it lists the counters %s, but has %s",
 					doc.ID, doc.Extensions.Counters, names)
 			}
 			if err != nil && !yield(err) {

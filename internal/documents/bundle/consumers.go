@@ -53,7 +53,7 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 func (s *Store) RegisterConsumer(tx *storage.WriteTx, name string) (position int64, err error) {
 	if name == "" || len(name) > ConsumerNameBytesMax {
 		return 0, fault.Errorf(fault.Invalid,
-			"the name of a consumer of the change feed needs 1 to %d bytes, this one has %d",
+			"a change feed consumer name must be 1 to %d bytes long, not %d",
 			ConsumerNameBytesMax, len(name))
 	}
 	position, exists, err := loadConsumer(tx, name)
@@ -118,7 +118,7 @@ func putConsumer(tx *storage.WriteTx, name string, position int64) error {
 func decodeConsumer(key, value []byte) (Consumer, error) {
 	if len(value) != consumerBytes || value[0] != consumerVersion {
 		return Consumer{}, fault.Errorf(fault.Corrupt,
-			"consumer %q of the change feed: its record is of an unknown version or length", string(key))
+			"change feed consumer %q: its record has an unknown version or length", string(key))
 	}
 	return Consumer{Name: string(key), Position: int64(binary.BigEndian.Uint64(value[1:]))}, nil
 }
@@ -133,7 +133,7 @@ func (s *Store) checkConsumers(tx storage.Tx) iter.Seq[error] {
 		for c, err := range s.Consumers(tx) {
 			if err == nil && (c.Position < 0 || c.Position > last) {
 				err = fault.Errorf(fault.Corrupt,
-					"consumer %q of the change feed: it is at etag %d, the last one given is %d", c.Name, c.Position, last)
+					"change feed consumer %q: it is at etag %d, but the last assigned etag is %d", c.Name, c.Position, last)
 			}
 			if err != nil && !yield(err) {
 				return

@@ -12,5 +12,5 @@ type MissingConsumerError struct{ Name string }
 func (e *MissingConsumerError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingConsumerError) Error() string {
-	return fmt.Sprintf("there is no consumer %q of the change feed", e.Name)
+	return fmt.Sprintf("change feed consumer %q does not exist", e.Name)
 }

@@ -151,8 +151,8 @@ func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 // replicas.
 func vectorTooLarge(id string) error {
 	return fault.Errorf(fault.TooLarge,
-		"too many replicas have written %q: the change vector of a document may have %d bytes, that of "+
-			"counters or time series %d entries. Give each database documents of its own, and leave this one "+
-			"out by a path",
+		"too many replicas have written %q: change vectors are limited to %d bytes for a document, and for "+
+			"counters or time series to %d entries. Have each database write its own documents, and exclude this one "+
+			"with a path filter",
 		id, ExternalVectorBytesMax, ExternalEntriesMax)
 }

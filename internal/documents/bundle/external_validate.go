@@ -53,7 +53,7 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
 	vi.isCleanup = item.Flags&docrow.Cleanup != 0
 	if External&(1<<item.Kind) == 0 {
-		return vi, false, InvalidItem("its kind does not leave a cluster")
+		return vi, false, InvalidItem("items of its kind are not replicated between clusters")
 	}
 	if vi.vector, err = vi.parseVector(item.ChangeVector); err != nil {
 		return vi, false, err
@@ -75,11 +75,11 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
-		return nil, InvalidItem("it has no change vector that may come from another cluster")
+		return nil, InvalidItem("its change vector is not valid for external replication")
 	}
 	version := v.Version()
 	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= externalEtagMax }) {
-		return nil, InvalidItem("its change vector has an etag that no database reaches")
+		return nil, InvalidItem("its change vector has an etag that is out of range")
 	}
 	vi.writes = changevector.Merge(vi.writes, version)
 	return v, nil
@@ -92,7 +92,7 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
 	if len(version) == 0 {
-		return InvalidItem("its change vector has no write")
+		return InvalidItem("its change vector records no write")
 	}
 	vi.vector = changevector.Merge(version, matchingHolders(vi.vector, versionFingerprint(version, vi.Kind, r)))
 	return nil
@@ -119,11 +119,11 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 	hasBody := vi.Kind == Documents || vi.Kind == Revisions
 	switch {
 	case hasBody != (vi.Data != nil):
-		return false, InvalidItem("its body does not go with its kind")
+		return false, InvalidItem("its body does not match its kind")
 	case vi.Ticks < 0 || vi.Ticks > ticksMax:
 		return false, InvalidItem("its time is out of range")
 	case len(vi.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(vi.Collection, 0) || !utf8.ValidString(vi.Collection):
-		return false, InvalidItem("its collection has no valid name")
+		return false, InvalidItem("its collection name is invalid")
 	}
 	if err := errors.Join(vi.normalizeVector(nil), vi.validateOrigin(), vi.validateAttachments(), vi.validateRow()); err != nil {
 		return false, err
@@ -185,7 +185,7 @@ func (vi *ValidatedItem) validateAttachments() error {
 		vi.Attachments[i].ChangeVector = v.Version().String()
 		name := string(foldID(vi.Attachments[i].Name))
 		if names[name] {
-			return InvalidItem("two of its attachments have one name")
+			return InvalidItem("two of its attachments have the same name")
 		}
 		names[name] = true
 	}
@@ -202,7 +202,7 @@ func (vi *ValidatedItem) validateRow() (err error) {
 	switch vi.Kind {
 	case Documents:
 		if !isJSONKind(vi.Row, jsondoc.Array, jsondoc.String) {
-			return InvalidItem("its time series are no list of names")
+			return InvalidItem("its list of time series names is invalid")
 		}
 	case Revisions:
 		_, lists, ok := docrow.DecodeFlags(vi.Row)
@@ -214,7 +214,7 @@ func (vi *ValidatedItem) validateRow() (err error) {
 		vi.Row = docrow.AppendFlags(nil, vi.Flags, lists)
 	case RemovedRevisions:
 		if vi.Row, err = docstore.ExternalRemovalScope(vi.Row); err != nil || len(vi.Row) > 4*ExternalVectorBytesMax || vi.Row[0] == 0 {
-			return InvalidItem("it does not say which revision was removed")
+			return InvalidItem("it does not identify the removed revision")
 		}
 	default:
 	}
@@ -254,11 +254,11 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	}
 	vi.DocumentID, vi.Attachments, vi.Data = rowDocumentID(vi.Kind, &r), nil, nil
 	if !bytes.Equal(foldID(vi.DocumentID), []byte(vi.DocumentID)) {
-		return false, InvalidItem("the id of its document is not in lower case")
+		return false, InvalidItem("its document ID is not lowercase")
 	}
 	if vi.Kind == TimeSeries && vi.ID != "" {
 		if _, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey)); vi.ID != vi.DocumentID || string(foldID(vi.Collection)) != name {
-			return false, InvalidItem("it names another time series than its row")
+			return false, InvalidItem("its time series name does not match its row")
 		}
 	}
 	if err := vi.normalizeVector(&r); err != nil || vi.Kind != Counters {

@@ -31,7 +31,7 @@ func (s *Store) ReplicaPosition(tx storage.Tx, replica string) (p Position, err 
 		return p, err
 	}
 	if len(value) != 16 {
-		return p, &docstore.CorruptDocumentError{Where: positionsTree, Key: replica, Reason: "it does not have 16 bytes"}
+		return p, &docstore.CorruptDocumentError{Where: positionsTree, Key: replica, Reason: "it is not 16 bytes long"}
 	}
 	return Position{int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:]))}, nil
 }

@@ -79,7 +79,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	stamp := func() (int64, []byte, error) { return s.AllocateEtag(tx) }
 	for _, ref := range missing.Counters {
 		if reason := (counter.Parts{ref.Part}).Problem(); reason != "" {
-			return InvalidItem("the answer to a probe has %s", reason)
+			return InvalidItem("the probe response has %s", reason)
 		}
 		if err := s.counters.RemovePart(tx, ref, stamp); err != nil {
 			return err

@@ -151,7 +151,7 @@ func AppendItem(dst []byte, item *Item) []byte {
 
 // InvalidItem returns the error for a malformed change received from another replica.
 func InvalidItem(format string, args ...any) error {
-	return fault.Errorf(fault.Invalid, "received an invalid change of another replica: %s", fmt.Sprintf(format, args...))
+	return fault.Errorf(fault.Invalid, "received an invalid change from another replica: %s", fmt.Sprintf(format, args...))
 }
 
 // DecodeItem decodes an item written by AppendItem. The result points into src.
@@ -167,13 +167,13 @@ func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	for i := range fields {
 		n, prefixBytes := binary.Uvarint(src)
 		if prefixBytes <= 0 || n > uint64(len(src)-prefixBytes) {
-			return item, nil, InvalidItem("it is cut off")
+			return item, nil, InvalidItem("it is truncated")
 		}
 		fields[i], src = src[prefixBytes:prefixBytes+int(n):prefixBytes+int(n)], src[prefixBytes+int(n):]
 	}
 	const timeAndFlagsBytes = 12
 	if len(fields[2]) < timeAndFlagsBytes {
-		return item, nil, InvalidItem("it has no time")
+		return item, nil, InvalidItem("it has no timestamp")
 	}
 	var ok bool
 	if item.Origin, ok = docrow.DecodeOrigin(fields[2][timeAndFlagsBytes:]); !ok {

@@ -201,7 +201,7 @@ func (s *Store) RestoreRevision(
 ) (stored bool, missing []Attachment, err error) {
 	list, err := attachment.ParseList(in.Extensions.Attachments)
 	if err != nil {
-		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Reason: "its @attachments are no list of attachments"}
+		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Reason: "its @attachments property is not a valid attachment list"}
 	}
 	if list, missing, err = s.addAvailableContentRefs(tx, list, contents); err != nil {
 		return false, nil, err

@@ -70,7 +70,7 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 	}
 	kind := timeseries.KindOf(in.Name)
 	if kind != timeseries.KindOf(in.TargetName) {
-		return SeriesResult{}, &timeseries.InvalidError{Reason: "a time series and an incremental one cannot be copied into each other"}
+		return SeriesResult{}, &timeseries.InvalidError{Reason: "cannot copy between an incremental and a non-incremental time series"}
 	}
 	from, source := in.Range.From, s.series.View(tx, foldID(in.ID), in.Name)
 	for more := true; more && w.err == nil; {

@@ -27,7 +27,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents C
 	}
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
-		return &docstore.InvalidDocumentError{ID: d.ID, Reason: "its @attachments are no list of attachments"}
+		return &docstore.InvalidDocumentError{ID: d.ID, Reason: "its @attachments property is not a valid attachment list"}
 	}
 	list, missing, err := s.addAvailableContentRefs(tx, list, contents)
 	if err != nil {

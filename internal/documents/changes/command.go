@@ -90,12 +90,12 @@ func ParseCommand(id int64, command, param string, params []string) (Command, er
 	watchCommand, end := strings.CutPrefix(command, "un")
 	kind, shape, ok := lookupCommand(watchCommand)
 	if !ok {
-		return c, &CommandError{Command: command, Reason: "there is no such command"}
+		return c, &CommandError{Command: command, Reason: "unknown command"}
 	}
 	c.End, c.Watch.Kind = end, kind
 	reason := c.Watch.setNames(shape, param, params)
 	if reason == "" && (len(c.Watch.Name) > NameBytesMax || len(c.Watch.DocumentID) > NameBytesMax) {
-		reason = "a name has 512 bytes at most"
+		reason = "a name must not exceed 512 bytes"
 	}
 	if reason != "" {
 		return c, &CommandError{Command: command, Reason: reason}
@@ -114,13 +114,13 @@ func (w *Watch) setNames(shape paramShape, param string, params []string) (reaso
 		w.DocumentID = param
 	case documentAndNameParams:
 		if len(params) != 2 || params[0] == "" || params[1] == "" {
-			return "Params must be the id of a document, and a name"
+			return "Params must be a document ID and a name"
 		}
 		w.DocumentID, w.Name = params[0], params[1]
 	case numberParam:
 		n, err := strconv.ParseInt(param, 10, 64)
 		if err != nil {
-			return "Param must be the number of an operation"
+			return "Param must be an operation ID"
 		}
 		w.Name = strconv.FormatInt(n, 10)
 	}

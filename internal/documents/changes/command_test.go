@@ -50,8 +50,8 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 			t.Errorf("%s: got %v, want a *CommandError that contains %q", command, err, wantText)
 		}
 	}
-	wantError("watch", "", nil, "no such command")
-	wantError("ununwatch-docs", "", nil, "no such command")
+	wantError("watch", "", nil, "unknown command")
+	wantError("ununwatch-docs", "", nil, "unknown command")
 	wantError("watch-doc", "", nil, "Param is missing")
 	wantError("watch-document-counters", "", nil, "Param is missing")
 	wantError("watch-document-counter", "a", []string{"a"}, "Params")

@@ -19,7 +19,7 @@ type TooManyWatchesError struct{ Max int }
 func (*TooManyWatchesError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooManyWatchesError) Error() string {
-	return fmt.Sprintf("one connection may have %d watches at most", e.Max)
+	return fmt.Sprintf("a connection can have at most %d watches", e.Max)
 }
 
 // OverflowError reports that a subscription lost changes because it was not drained fast enough.
@@ -29,5 +29,5 @@ type OverflowError struct{ Bytes int }
 func (*OverflowError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *OverflowError) Error() string {
-	return fmt.Sprintf("more than %d MiB of changes wait: some were lost, read again", e.Bytes>>20)
+	return fmt.Sprintf("more than %d MiB of changes are pending: some were dropped, so read the data again", e.Bytes>>20)
 }

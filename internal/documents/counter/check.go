@@ -46,16 +46,16 @@ func (s *Store) checkGroup(row *table.Row, previousName []byte, lastEtag int64) 
 		return previousName, "a group without an etag"
 	}
 	if etag := rowEtag(row); etag < 1 || etag > lastEtag {
-		return previousName, fmt.Sprintf("a group has etag %d, the last one given is %d", etag, lastEtag)
+		return previousName, fmt.Sprintf("a group has etag %d, but the last assigned etag is %d", etag, lastEtag)
 	}
 	first := row.Field(countrow.FieldFirst)
 	if previousName != nil && bytes.Compare(previousName, first) >= 0 {
-		return previousName, "a counter is in the group before its own"
+		return previousName, "a counter belongs in the next group"
 	}
 	count := 0
 	for c, err := range func(yield func(Counter, error) bool) { s.yieldCounters(row, yield) } {
 		if err != nil {
-			return previousName, "a group that cannot be read"
+			return previousName, "a group cannot be decoded"
 		}
 		key := fold(nil, c.Name)
 		if bytes.Compare(key, first) < 0 || previousName != nil && bytes.Compare(key, previousName) <= 0 {

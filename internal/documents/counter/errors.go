@@ -16,6 +16,6 @@ type OverflowError struct {
 func (e *OverflowError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *OverflowError) Error() string {
-	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would pass the bounds of 64 bits",
+	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would overflow a 64-bit integer",
 		e.Name, e.Value, e.Delta)
 }

@@ -64,7 +64,7 @@ func (s *Store) yieldCounters(row *table.Row, yield func(Counter, error) bool) b
 		}
 	}
 	if !ok {
-		yield(Counter{}, corruptError(row.Field(countrow.FieldDocument), "a group that cannot be read"))
+		yield(Counter{}, corruptError(row.Field(countrow.FieldDocument), "a group cannot be decoded"))
 	}
 	return ok
 }

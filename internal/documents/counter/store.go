@@ -185,7 +185,7 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 	if ok {
 		entries := w.group.Entries
 		if !w.group.Decode(row.Field(countrow.FieldCounters), s.replicaID) {
-			return corruptError(document, "a group that cannot be read")
+			return corruptError(document, "a group cannot be decoded")
 		}
 		w.group.Entries = append(entries, w.group.Entries...)
 		w.firstName = append(w.firstName, row.Field(countrow.FieldFirst)...)
@@ -195,7 +195,7 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 		w.group.Replicas = w.group.Replicas[:0]
 	}
 	if w.position, ok = w.group.Find(w.foldedName); !ok {
-		return corruptError(document, "a group that cannot be read")
+		return corruptError(document, "a group cannot be decoded")
 	}
 	if w.position.Start == w.position.End {
 		return nil

@@ -73,7 +73,7 @@ func (c *checker) checkTombstones() {
 		*n = counts{tombstones: 1, tombstoneBytes: int64(row.FieldBytes())}
 		_, hasDocument, err := c.store.documents.Get(c.tx, row.Field(fieldKey))
 		if err == nil && hasDocument {
-			err = corruptRow(tombstonesTable, row, "there is a document of the same id")
+			err = corruptRow(tombstonesTable, row, "a document with the same ID exists")
 		}
 		return err
 	})
@@ -100,7 +100,7 @@ func (c *checker) checkCommonFields(tableName string, row *table.Row) error {
 		return corruptRow(tableName, row, reason)
 	}
 	if etag := docrow.Etag(row); etag > c.state.etag {
-		return corruptRow(tableName, row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag))
+		return corruptRow(tableName, row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag))
 	}
 	return nil
 }
@@ -113,12 +113,12 @@ func (c *checker) checkCollections() {
 		key := string(appendFolded(nil, stats.Name))
 		got := counts{stats.Documents, stats.Tombstones, stats.SizeBytes, stats.TombstoneBytes, stats.SavedBytes}
 		if want := c.counted[key]; got != want {
-			c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("record says %+v, there are %+v", got, want)})
+			c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("the record has %+v, but counted %+v", got, want)})
 		}
 		delete(c.counted, key)
 	}
 	for key, n := range c.counted {
-		c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("no record, there are %+v", n)})
+		c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("the record is missing, but counted %+v", n)})
 	}
 }
 

@@ -35,13 +35,13 @@ func (c *checker) checkRevision(row *table.Row) error {
 		return corruptRow(revisionsTable, row, reason)
 	}
 	if !bytes.Equal(append(docrow.AppendFolded(nil, row.Field(fieldID)), 0), row.Field(fieldKey)) {
-		return corruptRow(revisionsTable, row, "its key is not its id in lower case with a zero byte")
+		return corruptRow(revisionsTable, row, "its key does not match its lowercase ID followed by a zero byte")
 	}
 	if etag := docrow.Etag(row); etag <= 0 || etag > c.state.etag {
-		return corruptRow(revisionsTable, row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag))
+		return corruptRow(revisionsTable, row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag))
 	}
 	if flags, _, _ := docrow.DecodeFlags(row.Field(fieldFlags)); flags&Revision == 0 {
-		return corruptRow(revisionsTable, row, "its flags do not call it a revision")
+		return corruptRow(revisionsTable, row, "its revision flag is not set")
 	}
 	if _, err := c.checkBody(row); err != nil {
 		return fmt.Errorf("revision: %w", err)
@@ -78,7 +78,7 @@ func (c *checker) compareTree(name string, want map[string]string) {
 		for ok := cur.First(); ok; ok = cur.Next() {
 			if value, known := want[string(cur.Key())]; !known || value != string(cur.Value()) {
 				c.report(&CorruptDocumentError{
-					Where: name, Key: string(cur.Key()), Reason: fmt.Sprintf("the record is %x, the revisions say %x", cur.Value(), value),
+					Where: name, Key: string(cur.Key()), Reason: fmt.Sprintf("the record is %x, expected %x from the revisions", cur.Value(), value),
 				})
 			}
 			delete(want, string(cur.Key()))
@@ -86,7 +86,7 @@ func (c *checker) compareTree(name string, want map[string]string) {
 		c.report(cur.Err())
 	}
 	for key, value := range want {
-		c.report(&CorruptDocumentError{Where: name, Key: key, Reason: fmt.Sprintf("no record, the revisions say %x", value)})
+		c.report(&CorruptDocumentError{Where: name, Key: key, Reason: fmt.Sprintf("the record is missing, expected %x from the revisions", value)})
 	}
 }
 
@@ -105,17 +105,17 @@ func (c *checker) checkConflicts() {
 			continue
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
-			c.report(corruptRow(conflictsTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
+			c.report(corruptRow(conflictsTable, &row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag)))
 		}
 		for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones} {
 			if _, exists, err := t.Get(c.tx, key); err == nil && exists {
-				c.report(corruptRow(conflictsTable, &row, "there is a document or tombstone of the same id"))
+				c.report(corruptRow(conflictsTable, &row, "a document or tombstone with the same ID exists"))
 			}
 		}
 	}
 	for key, n := range counted {
 		if n[0] < 2 {
-			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Reason: "a single version is no conflict"})
+			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Reason: "the conflict has only one version"})
 		}
 	}
 	c.compareSums(conflictCountsTree, counted)

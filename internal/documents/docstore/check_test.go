@@ -122,27 +122,27 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 			return documentsTable().Put(tx, fields)
 		}
 	}
-	wantProblem("an ID that does not match its key", "not its id in lower case", setField(1, []byte("Users/2")))
-	wantProblem("an invalid ID", "no document can have its id", func(tx *storage.WriteTx) error {
+	wantProblem("an ID that does not match its key", "does not match its lowercase ID", setField(1, []byte("Users/2")))
+	wantProblem("an invalid ID", "invalid document ID", func(tx *storage.WriteTx) error {
 		fields := userRowFields(t, f)
 		fields[0], fields[1], fields[2] = []byte("a\\b"), []byte("a\\b"), binary.BigEndian.AppendUint64(nil, 3)
 		return documentsTable().Put(tx, fields)
 	})
-	wantProblem("an etag from the future", "etag 99 was never given", setField(2, binary.BigEndian.AppendUint64(nil, 99)))
-	wantProblem("no etag", "etag 0 was never given", setField(2, make([]byte, 8)))
-	wantProblem("an invalid change vector", "its change vector is none", setField(3, []byte("x")))
+	wantProblem("an etag from the future", "etag 99 was never assigned", setField(2, binary.BigEndian.AppendUint64(nil, 99)))
+	wantProblem("no etag", "etag 0 was never assigned", setField(2, make([]byte, 8)))
+	wantProblem("an invalid change vector", "invalid change vector", setField(3, []byte("x")))
 	wantProblem("a time field that is too short", "have 8 and 7 bytes", setField(4, make([]byte, 7)))
-	wantProblem("short flags", "flags and lists of 3 bytes", setField(5, make([]byte, 3)))
-	wantProblem("an extension flag without its list", "flags and lists of 4 bytes", setField(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
-	wantProblem("an extension list without its flag", "flags and lists of 7 bytes", setField(5, []byte("\x00\x00\x00\x00\x02[]")))
-	wantProblem("a collection that does not match its key", "the key of its collection", setField(7, []byte("People")))
+	wantProblem("short flags", "flags and lists (3 bytes)", setField(5, make([]byte, 3)))
+	wantProblem("an extension flag without its list", "flags and lists (4 bytes)", setField(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
+	wantProblem("an extension list without its flag", "flags and lists (7 bytes)", setField(5, []byte("\x00\x00\x00\x00\x02[]")))
+	wantProblem("a collection that does not match its key", "its collection key", setField(7, []byte("People")))
 	wantProblem("an invalid body", `document "Users/1"`, setField(8, []byte("{}")))
-	wantProblem("a body that is larger than the collection record says", "record says", setField(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
-	wantProblem("a tombstone of an existing document", "there is a document of the same id", func(tx *storage.WriteTx) error {
+	wantProblem("a body that is larger than the collection record says", "the record has", setField(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
+	wantProblem("a tombstone of an existing document", "a document with the same ID exists", func(tx *storage.WriteTx) error {
 		fields := userRowFields(t, f)[:8]
 		return tombstonesTable().Put(tx, fields)
 	})
-	wantProblem("a document without a collection record", "no record", func(tx *storage.WriteTx) error {
+	wantProblem("a document without a collection record", "the record is missing", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("collections")
 		if err == nil {
 			_, err = tree.Delete([]byte("users"))
@@ -150,7 +150,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 		return err
 	})
 	wantProblem("a damaged record of a collection", "unknown version or too short", treePut("collections", "users", "\x01short"))
-	wantProblem("a count below zero", "below zero", treePut("collections", "users", "\x01"+strings.Repeat("\xff", 32)+"Users"))
+	wantProblem("a count below zero", "is negative", treePut("collections", "users", "\x01"+strings.Repeat("\xff", 32)+"Users"))
 	wantProblem("a damaged state", "unknown version or too short", treePut("docstore", "state", "\x02"+strings.Repeat("\x00", 20)))
 	wantProblem("a row that is missing from the table's etag index", "the row's entry is missing", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("documents.etag", 8)

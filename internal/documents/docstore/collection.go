@@ -134,7 +134,7 @@ func (w *write) addCollectionCounts(key []byte, delta counts) error {
 	}
 	switch {
 	case delta.hasNegative():
-		return &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count would fall below zero"}
+		return &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count would become negative"}
 	case delta.documents == 0 && delta.tombstones == 0:
 		_, err = tree.Delete(key)
 		return err
@@ -178,7 +178,7 @@ func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 		c.savedBytes = int64(binary.BigEndian.Uint64(value[offSavedBytes:]))
 	}
 	if c.hasNegative() {
-		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count is below zero"}
+		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count is negative"}
 	}
 	return c, value[nameOff:], nil
 }

@@ -45,7 +45,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, fault.Errorf(fault.Invalid, "configuration of compression: %s", DescribeJSONError(err))
+		return nil, fault.Errorf(fault.Invalid, "compression configuration: %s", DescribeJSONError(err))
 	}
 	if in == nil {
 		return nil, nil
@@ -55,7 +55,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	}
 	for _, name := range in.Collections {
 		if name == "" {
-			return nil, fault.Errorf(fault.Invalid, "configuration of compression: a collection has no name")
+			return nil, fault.Errorf(fault.Invalid, "compression configuration: a collection has no name")
 		}
 		p.Collections[string(appendFolded(nil, name))] = true
 	}

@@ -48,7 +48,7 @@ func (d *inputDocument) readDate(id string, property []byte, value jsondoc.Value
 			}
 		}
 		return &InvalidDocumentError{
-			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, this is %.40s", property, value.Raw()),
+			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, not %.40s", property, value.Raw()),
 		}
 	}
 	return nil

@@ -47,7 +47,7 @@ func (s *removalScope) append(dst []byte) []byte {
 func decodeRemovalScope(field []byte) (scope removalScope, err error) {
 	revision, rest, ok := bytes.Cut(field, []byte{0})
 	if !ok || len(revision) == 0 || len(rest) < 8 {
-		return scope, &CorruptDocumentError{Where: removalRecordsTable, Reason: "it does not say which revision was removed"}
+		return scope, &CorruptDocumentError{Where: removalRecordsTable, Reason: "it does not identify the removed revision"}
 	}
 	scope.revisionVector, scope.beforeTicks = revision, int64(binary.BigEndian.Uint64(rest))
 	scope.known, err = changevector.Parse(string(rest[8:]))
@@ -299,13 +299,13 @@ func (c *checker) checkRemovals() {
 			continue
 		}
 		if !bytes.Equal(removalRecordKey(appendFolded(nil, r.ID), scope.revisionVector), row.Field(fieldKey)) {
-			c.report(corruptRow(removalRecordsTable, &row, "its key is not that of its revision"))
+			c.report(corruptRow(removalRecordsTable, &row, "its key does not match its revision"))
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
-			c.report(corruptRow(removalRecordsTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
+			c.report(corruptRow(removalRecordsTable, &row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag)))
 		}
 		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revisionVector); exists || err != nil {
-			c.report(corruptRow(removalRecordsTable, &row, "the revision is there"))
+			c.report(corruptRow(removalRecordsTable, &row, "the revision still exists"))
 		}
 	}
 }

@@ -55,7 +55,7 @@ func loadVector(tx storage.Tx, key []byte) (changevector.Vector, error) {
 	}
 	v, err := changevector.Parse(string(text))
 	if err != nil {
-		return nil, &CorruptDocumentError{Where: storeTree, Key: string(key), Reason: fmt.Sprintf("it is no change vector: %v", err)}
+		return nil, &CorruptDocumentError{Where: storeTree, Key: string(key), Reason: fmt.Sprintf("invalid change vector: %v", err)}
 	}
 	return v, nil
 }

@@ -220,5 +220,5 @@ func (w *write) resolveCollection() {
 
 // InvalidRevisionVector returns the error for a revision whose change vector is malformed.
 func InvalidRevisionVector(id, changeVector string) error {
-	return fault.Errorf(fault.Invalid, "revision of \"%s\": \"%s\" is no change vector", id, changeVector)
+	return fault.Errorf(fault.Invalid, "revision of \"%s\": \"%s\" is not a valid change vector", id, changeVector)
 }

@@ -94,9 +94,9 @@ func (e *PolicyError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *PolicyError) Error() string {
 	if e.Where == "" {
-		return "configuration of revisions: " + e.Reason
+		return "revisions configuration: " + e.Reason
 	}
-	return fmt.Sprintf("configuration of revisions, %s: %s", e.Where, e.Reason)
+	return fmt.Sprintf("revisions configuration, %s: %s", e.Where, e.Reason)
 }
 
 // policyJSON is a policy in the client JSON format.

@@ -45,7 +45,7 @@ func (s *Store) RevisionStats(tx storage.Tx, collection string) (count, sizeByte
 		return 0, 0, err
 	}
 	if len(value) != 16 {
-		return 0, 0, &CorruptDocumentError{Where: revisionCollectionsTree, Key: collection, Reason: "a record of another length"}
+		return 0, 0, &CorruptDocumentError{Where: revisionCollectionsTree, Key: collection, Reason: "invalid record length"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:])), nil
 }
@@ -140,7 +140,7 @@ func loadInt64(tx storage.Tx, name string, key []byte) (int64, error) {
 		return 0, err
 	}
 	if len(value) < 8 {
-		return 0, &CorruptDocumentError{Where: name, Key: string(key), Reason: "a record that is too short"}
+		return 0, &CorruptDocumentError{Where: name, Key: string(key), Reason: "truncated record"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), nil
 }

@@ -202,7 +202,7 @@ func (w *write) addCounts(name string, key []byte, deltas ...int64) error {
 		return err
 	}
 	if ok && len(value) != 8*len(deltas) {
-		return &CorruptDocumentError{Where: name, Key: string(key), Reason: "a record of another length"}
+		return &CorruptDocumentError{Where: name, Key: string(key), Reason: "invalid record length"}
 	}
 	w.record = w.record[:0]
 	for i, n := range deltas {
@@ -210,7 +210,7 @@ func (w *write) addCounts(name string, key []byte, deltas ...int64) error {
 			n += int64(binary.BigEndian.Uint64(value[8*i:]))
 		}
 		if n < 0 {
-			return &CorruptDocumentError{Where: name, Key: string(key), Reason: "a count would fall below zero"}
+			return &CorruptDocumentError{Where: name, Key: string(key), Reason: "a count would become negative"}
 		}
 		w.record = binary.BigEndian.AppendUint64(w.record, uint64(n))
 	}

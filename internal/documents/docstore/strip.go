@@ -50,14 +50,14 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 	input := inputDocument{data: data}
 	root := data.Root()
 	if root.Kind() != jsondoc.Object {
-		return input, &InvalidDocumentError{ID: id, Reason: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Reason: "a document must be a JSON object, not a JSON " + root.Kind().String()}
 	}
 	meta, ok := root.Field(metadataProperty)
 	if !ok {
 		return input, nil
 	}
 	if meta.Kind() != jsondoc.Object {
-		return input, &InvalidDocumentError{ID: id, Reason: "@metadata must be an object, this is a " + meta.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Reason: "@metadata must be an object, not a JSON " + meta.Kind().String()}
 	}
 	input.meta, input.needsStrip = meta, meta.Len() == 0
 	for i := range meta.Len() {
@@ -90,7 +90,7 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 		return nil
 	}
 	if value.Kind() != jsondoc.String {
-		return &InvalidDocumentError{ID: id, Reason: "@collection must be a string, this is a " + value.Kind().String()}
+		return &InvalidDocumentError{ID: id, Reason: "@collection must be a string, not a JSON " + value.Kind().String()}
 	}
 	name := value.Bytes(nil)
 	if len(name) == 0 || bytes.EqualFold(name, emptyCollectionName) {
@@ -113,7 +113,7 @@ func checkCollectionName(id string, name []byte) error {
 		}
 	}
 	if !utf8.Valid(name) {
-		return &InvalidDocumentError{ID: id, Reason: "the name in @collection has half of a surrogate pair"}
+		return &InvalidDocumentError{ID: id, Reason: "the name in @collection has an unpaired surrogate"}
 	}
 	return nil
 }

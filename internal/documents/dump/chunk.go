@@ -54,7 +54,7 @@ func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 	}
 	if n, err := io.ReadFull(content, w.chunk[:1]); n > 0 || !errors.Is(err, io.EOF) {
 		return w.fail(&ChunkError{
-			Hash: hash, Msg: fmt.Sprintf("its content goes on behind %d bytes, or could not be read to its end: %v", size, err),
+			Hash: hash, Msg: fmt.Sprintf("its content is longer than %d bytes, or could not be read to the end: %v", size, err),
 		})
 	}
 	return nil
@@ -110,7 +110,7 @@ func (d *ChunkDecoder) Decode(doc jsondoc.Doc) (Chunk, error) {
 		return chunk, nil
 	}
 	if chunk.Hash != d.current.Hash || chunk.Size != d.current.Size || chunk.Off != d.nextOff {
-		return Chunk{}, &ChunkError{Hash: chunk.Hash, Msg: fmt.Sprintf("byte %d does not follow what came before", chunk.Off)}
+		return Chunk{}, &ChunkError{Hash: chunk.Hash, Msg: fmt.Sprintf("the chunk at byte %d does not continue the previous chunk", chunk.Off)}
 	}
 	d.advance(chunk)
 	return chunk, nil
@@ -130,7 +130,7 @@ func (d *ChunkDecoder) Close() error {
 	if d.current.Hash == "" {
 		return nil
 	}
-	err := &ChunkError{Hash: d.current.Hash, Msg: fmt.Sprintf("the content ends behind %d of %d bytes", d.nextOff, d.current.Size)}
+	err := &ChunkError{Hash: d.current.Hash, Msg: fmt.Sprintf("the content ends after %d of %d bytes", d.nextOff, d.current.Size)}
 	d.current = Chunk{}
 	return err
 }
@@ -145,7 +145,7 @@ func (d *ChunkDecoder) parse(item jsondoc.Value) (Chunk, error) {
 	chunk.Size, sizeOK = size.Int64()
 	chunk.Off, offOK = off.Int64()
 	if chunk.Hash == "" || !sizeOK || !offOK || data.Kind() != jsondoc.String {
-		return Chunk{}, &ShapeError{Msg: "a piece of an attachment has Hash and Data, strings, and Size and Off, integers"}
+		return Chunk{}, &ShapeError{Msg: "an attachment chunk must have the strings Hash and Data and the integers Size and Off"}
 	}
 	var err error
 	d.data, err = base64.StdEncoding.AppendDecode(d.data[:0], data.Bytes(nil))
@@ -155,7 +155,7 @@ func (d *ChunkDecoder) parse(item jsondoc.Value) (Chunk, error) {
 	}
 	n := int64(len(chunk.Data))
 	if chunk.Off < 0 || chunk.Size < 0 || chunk.Size-chunk.Off < n || n == 0 && chunk.Size > 0 {
-		return Chunk{}, &ShapeError{Msg: fmt.Sprintf("%d bytes at %d are no piece of a content of %d bytes", n, chunk.Off, chunk.Size)}
+		return Chunk{}, &ShapeError{Msg: fmt.Sprintf("a chunk of %d bytes at offset %d is not valid for an attachment of %d bytes", n, chunk.Off, chunk.Size)}
 	}
 	return chunk, nil
 }

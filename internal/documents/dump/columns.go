@@ -30,14 +30,14 @@ func parseColumn(column string) ([]string, error) {
 	for {
 		name, quoted, after, ok := cutName(rest)
 		if !ok {
-			return nil, &HeaderError{Column: column, Msg: "a quote is not closed, or something stands behind it"}
+			return nil, &HeaderError{Column: column, Msg: "a quote is not closed, or text follows the closing quote"}
 		}
 		if name == "" && !quoted {
 			return nil, &HeaderError{Column: column, Msg: "a name is empty (an empty name is written '')"}
 		}
 		if len(path) == 0 && !quoted && name[0] == '@' && name != metadataName {
 			return nil, &HeaderError{
-				Column: column, Msg: "only @id, @collection and @metadata begin with @ (a property of that name stands in single quotes)",
+				Column: column, Msg: "only @id, @collection and @metadata can begin with @ (put other such property names in single quotes)",
 			}
 		}
 		path = append(path, name)
@@ -139,7 +139,7 @@ func (c *Columns) addFields(v jsondoc.Value, path []string) error {
 		}
 		if column := formatColumn(childPath); !c.has(column) {
 			if len(c.names) == ColumnsMax {
-				return &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
+				return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 			}
 			c.add(column)
 		}
@@ -186,7 +186,7 @@ func (c *Columns) Names() []string { return c.names }
 // duplicate name, and a *TooLargeError if there are more than ColumnsMax.
 func NewColumns(names ...string) (*Columns, error) {
 	if len(names) > ColumnsMax {
-		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
+		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 	}
 	c := &Columns{}
 	for _, name := range names {

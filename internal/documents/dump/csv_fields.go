@@ -147,7 +147,7 @@ func (n *fieldNode) add(path []pathStep, c *column) error {
 		child := n.byStep[s]
 		if child == nil {
 			if len(n.children) > 0 && n.children[0].isIndex != s.isIndex {
-				return &HeaderError{Column: c.name, Msg: "one column makes an array of what another makes an object (rename one of them)"}
+				return &HeaderError{Column: c.name, Msg: "two columns use the same field as an array and as an object (rename one of them)"}
 			}
 			child = &fieldNode{pathStep: s}
 			if n.byStep == nil {
@@ -216,5 +216,5 @@ func (d *csvDecoder) appendNode(n *fieldNode) (hasValue bool, reason string) {
 		d.json = d.json[:before]
 		return true, ""
 	}
-	return false, "column " + quote(n.column.header) + " has a value, and so have columns below it (rename or skip one of them)"
+	return false, "column " + quote(n.column.header) + " has a value, and so do columns nested under it (rename or skip one of them)"
 }

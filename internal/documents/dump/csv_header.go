@@ -50,7 +50,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, err
 	}
 	if tooBig {
-		return nil, &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
+		return nil, &SyntaxError{At: at, Msg: "the header exceeds the maximum item size"}
 	}
 	text := d.text.buffered()[:n]
 	d.skipsSpaces = !d.copyEscapes && hasSpaceAfterDelimiters(text, d.delimiter)
@@ -58,7 +58,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
 	if d.layout.width = len(d.row.cells); d.layout.width > ColumnsMax {
-		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
+		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 	}
 	headers := make([]string, d.layout.width)
 	d.layout.formulasEscaped = d.text.encoding.hasBOM

@@ -98,7 +98,7 @@ var dateOrders = map[string]cell.Kinds{"": 0, "dmy": cell.DayFirst, "mdy": cell.
 // checkCSVOptions rejects CSV options that are invalid for any file.
 func (o *ReadOptions) checkCSVOptions() error {
 	if d := o.Decimal; d != 0 && d != '.' && d != ',' {
-		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
+		return &OptionError{Option: "Decimal", Msg: "the decimal separator must be a comma or a point"}
 	}
 	if _, ok := dateOrders[o.DateOrder]; !ok {
 		return &OptionError{
@@ -106,7 +106,7 @@ func (o *ReadOptions) checkCSVOptions() error {
 		}
 	}
 	if o.HeaderLine < -1 {
-		return &OptionError{Option: "HeaderLine", Msg: "lines count from 1, and -1 means that there is no header"}
+		return &OptionError{Option: "HeaderLine", Msg: "line numbers start at 1, and -1 means that there is no header"}
 	}
 	return nil
 }

@@ -171,7 +171,7 @@ func textReason(c *column) string {
 		{cell.LeadingZero, "has a leading zero"},
 		{cell.Quoted, "is in quotes"},
 		{^(numberLike | noValue), "is not a number"},
-		{cell.Code, "is a code, as the column's name says"},
+		{cell.Code, "is a code, judging by the column name"},
 		{cell.LongDigits, "has more than 15 digits, which many clients would round"},
 		{cell.Exponent, "may be a code"},
 		{cell.Formatted, "is not a plain number"},

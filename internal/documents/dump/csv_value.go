@@ -269,11 +269,11 @@ func mismatchReason(conv conversion, kind cell.Kinds) string {
 	case conv.typ == Boolean:
 		return "is not a boolean, such as true, false, yes, no, 1 or 0" + remedy
 	case conv.typ == Date && kind.Has(cell.LocaleDates):
-		return "is ambiguous, or has day and month in another order than the other dates (set the date order, or correct the cell)"
+		return "is ambiguous, or orders day and month differently from the other dates (set the date order, or correct the cell)"
 	case conv.typ == Date:
 		return "is not a date with a four-digit year, such as 2024-01-31, 31/01/2024 or 31 Jan 2024" + remedy
 	case conv.typ == List:
-		return "is not an array as PostgreSQL writes it, such as {1,2}" + remedy
+		return "is not a PostgreSQL array, such as {1,2}" + remedy
 	}
 	return "is not JSON" + remedy
 }

@@ -44,7 +44,7 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 		return nil, err
 	}
 	if opts.Columns == nil || len(opts.Columns.names) == 0 {
-		return nil, &OptionError{Option: "Columns", Msg: "a CSV file needs one at least"}
+		return nil, &OptionError{Option: "Columns", Msg: "a CSV file needs at least one column"}
 	}
 	if opts.Compression == AnyCompression {
 		opts.Compression = Plain

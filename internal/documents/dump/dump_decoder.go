@@ -68,7 +68,7 @@ func (d *dumpDecoder) step() (found bool, err error) {
 	switch d.state {
 	case atStart:
 		if c != '{' {
-			return false, d.unexpected("a dump begins with {")
+			return false, d.unexpected("a dump must begin with {")
 		}
 		d.text.advance(1)
 		d.state = atFirstMember
@@ -91,7 +91,7 @@ func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 	}
 	if d.state == atItem {
 		if c != ',' {
-			return false, d.unexpected("a comma or ] was expected behind an item of " + d.location())
+			return false, d.unexpected("a comma or ] was expected after an item of " + d.location())
 		}
 		d.text.advance(1)
 		if _, ok := d.text.peek(); !ok {
@@ -110,7 +110,7 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 	}
 	if d.state == atMember {
 		if c != ',' {
-			return false, d.unexpected("a comma or } was expected behind a member of the dump")
+			return false, d.unexpected("a comma or } was expected after a property of the dump")
 		}
 		d.text.advance(1)
 	}
@@ -187,7 +187,7 @@ func (d *dumpDecoder) readNull(member string) error {
 		return d.wrapTruncated(err)
 	}
 	if tooBig || string(d.text.buffered()[:n]) != "null" {
-		return &SyntaxError{At: at, Msg: "the value of " + member + " begins like null, and is not null"}
+		return &SyntaxError{At: at, Msg: "the value of " + member + " is an invalid literal (expected null)"}
 	}
 	d.text.advance(n)
 	return nil
@@ -235,7 +235,7 @@ func consumeValue(w *window, limit int, keep bool) ([]byte, error) {
 }
 
 func tooLarge(limit int) *badItemError {
-	return &badItemError{&TooLargeError{What: "bytes of an item", Max: int64(limit)}}
+	return &badItemError{&TooLargeError{What: "bytes in an item", Max: int64(limit)}}
 }
 
 // wrapTruncated adds the decoder's location to errTruncated. It returns other errors unchanged.
@@ -264,7 +264,7 @@ func (d *dumpDecoder) unexpected(msg string) error {
 // such as "a dump".
 func expectEOF(w *window, what string) error {
 	if _, ok := w.peek(); ok {
-		return &SyntaxError{At: w.position(0), Msg: "something follows the end of " + what}
+		return &SyntaxError{At: w.position(0), Msg: "unexpected data after the end of " + what}
 	}
 	if w.readError() != nil {
 		return &truncation{what}

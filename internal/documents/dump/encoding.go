@@ -53,7 +53,7 @@ func (wi *window) initEncoding(given string) error {
 	case hasPrefix(b, byteOrderMark):
 		wi.encoding.name, bomBytes = utf8Name, len(byteOrderMark)
 	case hasPrefix(b, []byte{0xFF, 0xFE, 0, 0}), hasPrefix(b, []byte{0, 0, 0xFE, 0xFF}):
-		return &FormatError{Msg: "the file is text in UTF-32", Hint: "save it as UTF-8"}
+		return &FormatError{Msg: "the file is encoded in UTF-32", Hint: "save it as UTF-8"}
 	case hasPrefix(b, []byte{0xFF, 0xFE}):
 		wi.encoding.name, bomBytes = "utf-16le", 2
 	case hasPrefix(b, []byte{0xFE, 0xFF}):

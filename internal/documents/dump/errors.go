@@ -74,7 +74,9 @@ type TooLargeError struct {
 	Max  int64 // in the unit that What names
 }
 
-func (e *TooLargeError) Error() string { return fmt.Sprintf("%s: at most %d are taken", e.What, e.Max) }
+func (e *TooLargeError) Error() string {
+	return fmt.Sprintf("too many %s: the limit is %d", e.What, e.Max)
+}
 
 func (e *TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 

@@ -205,7 +205,7 @@ const couchRows = `{"total_rows":3,"offset":0,"rows":[
 func TestCouch_TakesOneDocumentFromEachRow(t *testing.T) {
 	c := wantDocs(t, couchRows, autoDetect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
 	wantReported(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`,
-		`only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
+		`only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision: 1 ("c")`)
 	doc := `{"_id":"a","_rev":"1-967a00df"}`
 	for _, file := range []string{
 		doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`,
@@ -328,9 +328,9 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	wantRejected(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
 	wantRejected(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", autoDetect, "bsondump")
 	wantRejected(t, "--\r\n-- PostgreSQL database dump\r\n", autoDetect, "pg_dump")
-	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", autoDetect, "JSON behind a comment")
+	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", autoDetect, "JSON preceded by a comment")
 	wantRejected(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, autoDetect, "curl without -i")
-	wantRejected(t, "\x6D\xE2\x99\x81", autoDetect, "archive of mongodump")
+	wantRejected(t, "\x6D\xE2\x99\x81", autoDetect, "mongodump archive")
 }
 
 // ravenDump returns a dump as a RavenDB server writes it, with items of most kinds. Raw bytes
@@ -350,7 +350,7 @@ func ravenDump(attachmentContent string) string {
 func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	c := wantDocs(t, ravenDump(" \"}\xff"), autoDetect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
 		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
-	wantReported(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`,
+	wantReported(t, c, "auto-indexes skipped", `non-document tombstones skipped: 1 ("Attachment")`,
 		`warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
 	for size, wantChunks := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))

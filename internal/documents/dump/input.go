@@ -143,4 +143,4 @@ func (d *decompressor) classifyError(err error) error {
 }
 
 // errTruncated reports that the text ends prematurely. A Reader turns it into a *TruncatedError.
-var errTruncated = errors.New("the text is cut")
+var errTruncated = errors.New("the input is truncated")

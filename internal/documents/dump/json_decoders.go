@@ -99,7 +99,7 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 			d.state = beforeArray
 			continue
 		case d.state == afterElement && c != ',':
-			return 0, Position{}, &SyntaxError{At: d.text.position(0), Msg: "a comma or ] was expected behind a document"}
+			return 0, Position{}, &SyntaxError{At: d.text.position(0), Msg: "a comma or ] was expected after a document"}
 		case d.state == afterElement:
 			d.text.advance(1)
 			d.state = beforeElement

@@ -155,7 +155,7 @@ func (r *Reader) initDecoder() error {
 			return err
 		}
 	default:
-		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.format)}
+		return &OptionError{Option: "Form", Msg: fmt.Sprintf("unknown format %d", r.format)}
 	}
 	return r.checkOptionsForFormat()
 }

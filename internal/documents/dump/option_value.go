@@ -18,7 +18,7 @@ type optionValue struct {
 func (o *optionValue) fail(msg string) { o.err = &OptionError{Option: o.name, Msg: msg} }
 
 func (o *optionValue) failExpected(what string) {
-	o.fail(what + " was expected, and this is " + withArticle(o.v.Kind()))
+	o.fail(what + " was expected, but found " + withArticle(o.v.Kind()))
 }
 
 func (o *optionValue) bool() bool {
@@ -57,7 +57,7 @@ func (o *optionValue) strings() []string {
 	var list []string
 	for v := range o.v.Items() {
 		if v.Kind() != jsondoc.String {
-			o.fail("an array of strings was expected, and it holds " + withArticle(v.Kind()))
+			o.fail("an array of strings was expected, but it contains " + withArticle(v.Kind()))
 			return nil
 		}
 		list = append(list, v.Str())
@@ -87,7 +87,7 @@ func (o *optionValue) recordParts() []string {
 	}
 	for _, name := range list {
 		if !slices.Contains(recordParts, name) {
-			o.fail("a database record has no part " + quote(name))
+			o.fail("unknown database record part " + quote(name))
 			return nil
 		}
 	}
@@ -102,7 +102,7 @@ func (o *optionValue) compression() Compression {
 		}
 	}
 	if o.err == nil {
-		o.fail("there is no algorithm " + quote(name) + " (Gzip and Zstd are there)")
+		o.fail("unknown algorithm " + quote(name) + " (use Gzip or Zstd)")
 	}
 	return AnyCompression
 }

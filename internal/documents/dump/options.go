@@ -73,7 +73,7 @@ func ParseOptions(text []byte) (Options, error) {
 		return o, err
 	}
 	if root := doc.Root(); root.Kind() != jsondoc.Object {
-		return o, &OptionError{Option: "(all)", Msg: "an object was expected, and this is " + withArticle(root.Kind())}
+		return o, &OptionError{Option: "(all)", Msg: "an object was expected, but found " + withArticle(root.Kind())}
 	}
 	for name, v := range doc.Root().Fields() {
 		if v.IsNull() {

@@ -65,12 +65,12 @@ func (r *Reader) checkOptionsForFormat() error {
 		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersionMember}
 	case r.isJSONFormat():
 	case o.Path != "":
-		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + formatName}
+		return &OptionError{Option: "Path", Msg: "it applies only to JSON, but the file is " + formatName}
 	case len(o.Keys) > 0 && r.format == Dump:
-		return &OptionError{Option: "Key", Msg: "it is for JSON and CSV, and the file is " + formatName}
+		return &OptionError{Option: "Key", Msg: "it applies only to JSON and CSV, but the file is " + formatName}
 	case o.Origin == AnyOrigin, o.Origin == PlainJSON, o.Origin == RavenDB && r.format == Dump, r.report.Origin == PostgreSQL && r.format == CSV:
 	default:
-		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s is for JSON, and the file is %s", o.Origin, formatName)}
+		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s applies only to JSON, but the file is %s", o.Origin, formatName)}
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`^PGCOPY\n`), "in the binary format of PostgreSQL's COPY", hintCopyCSV},
 	{regexp.MustCompile(`^(PGDMP|--\r?\n-- PostgreSQL database)`), "the output of pg_dump", hintCopyCSV},
 	{
-		regexp.MustCompile(`^((//|\x60{3})[^\n]*\n\s*)+[{\[]\s*["{]`), "JSON behind a comment or a code fence",
+		regexp.MustCompile(`^((//|\x60{3})[^\n]*\n\s*)+[{\[]\s*["{]`), "JSON preceded by a comment or a code fence",
 		"remove the lines around the JSON",
 	},
 	{regexp.MustCompile(`^HTTP/[\d.]+ \d{3}\b`), "an HTTP response with its headers", "save only the body: run curl without -i"},

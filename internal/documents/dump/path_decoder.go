@@ -169,7 +169,7 @@ func (d *pathDecoder) enterMember(inList bool) (found bool, err error) {
 			At: d.text.position(0), Msg: "the value at the path " + quote(d.givenPath) + " is neither an array nor an object",
 		}
 	default:
-		err = &SyntaxError{At: d.text.position(0), Msg: quote(name) + " is not an object", Hint: "the path ends at the list of documents"}
+		err = &SyntaxError{At: d.text.position(0), Msg: quote(name) + " is not an object", Hint: "the path must end at the list of documents"}
 	}
 	return false, err
 }

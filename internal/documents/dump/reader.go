@@ -171,7 +171,7 @@ func (r *Reader) parse(body []byte) error {
 		return &badItemError{err}
 	}
 	if kind := jsondoc.Doc(doc).Root().Kind(); kind != jsondoc.Object {
-		return &badItemError{&ShapeError{Msg: "an object was expected, and this is " + withArticle(kind)}}
+		return &badItemError{&ShapeError{Msg: "an object was expected, but found " + withArticle(kind)}}
 	}
 	return nil
 }

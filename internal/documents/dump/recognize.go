@@ -18,11 +18,11 @@ func rejectNativeFormats(w *window) error {
 	b := w.lookAhead(10)
 	switch {
 	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
-		return &FormatError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
+		return &FormatError{Msg: "the file is a mongodump archive", Hint: export + ", after mongorestore if you have only this archive"}
 	case len(b) > 9 && b[3] <= 1 && string(b[5:9]) == "_id\x00":
 		return &FormatError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
 	case hasPrefix(b, []byte("$ion_1_0")):
-		return &FormatError{Msg: "the file is in the format Amazon Ion", Hint: "export the table in the format DynamoDB JSON"}
+		return &FormatError{Msg: "the file is in Amazon Ion format", Hint: "export the table in DynamoDB JSON format"}
 	}
 	return nil
 }

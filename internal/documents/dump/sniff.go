@@ -6,7 +6,7 @@ import "bytes"
 var byteOrderMark = []byte{0xEF, 0xBB, 0xBF}
 
 // hintFormat is the hint for a file whose format is not recognized.
-const hintFormat = "dumps, JSON and CSV are read, plain or compressed with gzip or zstd"
+const hintFormat = "the supported formats are dumps, JSON and CSV, plain or compressed with gzip or zstd"
 
 // sniff detects the format from the first bytes:
 //
@@ -68,7 +68,7 @@ var delimiters = []byte{',', ';', '\t', '|'}
 // delimiter will be detected.
 func checkDelimiter(c byte) error {
 	if c == '"' || c == '\n' || c == '\r' || c >= 0x80 {
-		return &OptionError{Option: "Delimiter", Msg: "an ASCII character other than a quote or a line's end is needed"}
+		return &OptionError{Option: "Delimiter", Msg: "it must be an ASCII character other than a quote or a line break"}
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
 		s.decimal = decimal
 	}
 	if s.decimal != '.' && s.decimal != ',' {
-		return s, &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
+		return s, &OptionError{Option: "Decimal", Msg: "the decimal separator must be a comma or a point"}
 	}
 	return s, checkDelimiter(s.delimiter)
 }

@@ -42,7 +42,7 @@ func NewSpreadsheetWriter(w io.Writer, opts SpreadsheetOptions) (*SpreadsheetWri
 		return nil, err
 	}
 	if opts.Columns == nil || len(opts.Columns.Names()) == 0 {
-		return nil, &OptionError{Option: "Columns", Msg: "a CSV file needs one at least"}
+		return nil, &OptionError{Option: "Columns", Msg: "a CSV file needs at least one column"}
 	}
 	if opts.Compression == AnyCompression {
 		opts.Compression = Plain

@@ -105,7 +105,7 @@ func (s *valueScanner) trackBracket(c byte) bool {
 	isBrace := c == '{' || c == '}'
 	if c == '{' || c == '[' {
 		if s.depth == jsondoc.DepthMax {
-			s.problem = "arrays and objects lie too deep inside each other"
+			s.problem = "arrays and objects are nested too deeply"
 			return false
 		}
 		word, bit := s.depth/64, uint(s.depth%64)
@@ -122,7 +122,7 @@ func (s *valueScanner) trackBracket(c byte) bool {
 	}
 	s.depth--
 	if openIsBrace := s.braceBits[s.depth/64]>>uint(s.depth%64)&1 == 1; openIsBrace != isBrace {
-		s.problem = "a bracket of another kind is open"
+		s.problem = "mismatched closing bracket"
 		return false
 	}
 	return true
@@ -170,7 +170,7 @@ func (wi *window) readMemberName() (at Position, name string, err error) {
 		return at, "", errTruncated
 	}
 	if c != '"' {
-		return at, "", &SyntaxError{At: wi.position(0), Msg: "the name of a member was expected"}
+		return at, "", &SyntaxError{At: wi.position(0), Msg: "a property name was expected"}
 	}
 	at = wi.position(0)
 	n, tooBig, err := wi.scanValue(nameBytesMax, true)
@@ -178,11 +178,11 @@ func (wi *window) readMemberName() (at Position, name string, err error) {
 		return at, "", err
 	}
 	if tooBig {
-		return at, "", &SyntaxError{At: at, Msg: "the name of a member is longer than 1,024 bytes"}
+		return at, "", &SyntaxError{At: at, Msg: "a property name is longer than 1,024 bytes"}
 	}
 	doc, err := jsondoc.Parse(wi.buffered()[:n])
 	if err != nil {
-		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + errorReason(err)}
+		return at, "", &SyntaxError{At: at, Msg: "invalid property name: " + errorReason(err)}
 	}
 	name = doc.Root().Str()
 	wi.advance(n)
@@ -190,7 +190,7 @@ func (wi *window) readMemberName() (at Position, name string, err error) {
 		return at, "", errTruncated
 	}
 	if c != ':' {
-		return at, "", &SyntaxError{At: wi.position(0), Msg: "a colon was expected behind the name of a member"}
+		return at, "", &SyntaxError{At: wi.position(0), Msg: "a colon was expected after the property name"}
 	}
 	wi.advance(1)
 	if _, ok = wi.peek(); !ok {

@@ -79,7 +79,7 @@ func (w *Writer) openMember(kind Kind) {
 	if kind == w.kind && kind != DatabaseRecord {
 		return
 	}
-	invariant.Assert(kind.Member() != "", "dumps have no member for items of kind %s", kind)
+	invariant.Assert(kind.Member() != "", "dumps have no property for items of kind %s", kind)
 	invariant.Assert(!w.startedKinds.Has(kind), "items of kind %s are not consecutive", kind)
 	w.closeMember()
 	w.out.buf = append(w.out.buf, ",\n\""+kind.Member()+`":`...)

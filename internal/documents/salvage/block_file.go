@@ -30,7 +30,7 @@ func openBlockFile(fsys vfs.FS, name string) (*blockFile, error) {
 	}
 	size, err := file.Size()
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("look at %s: %w", name, err), file.Close())
+		return nil, errors.Join(fmt.Errorf("stat %s: %w", name, err), file.Close())
 	}
 	return &blockFile{file: file, sizeBytes: size, windowBytes: windowBytes}, nil
 }

@@ -41,7 +41,7 @@ type ChangedError struct{ Dir string }
 func (*ChangedError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ChangedError) Error() string {
-	return fmt.Sprintf("%s changed while it was read: stop whatever writes there, or read a copy", e.Dir)
+	return fmt.Sprintf("%s changed while it was being read: stop the process that writes to it, or read a copy", e.Dir)
 }
 
 // KeyError reports a missing key for an encrypted environment, a key for an unencrypted one, or a

@@ -109,7 +109,7 @@ func (e *exporter) writeConflictVersion(d *docrow.Document, pageNo page.No) erro
 	v := docrow.Version{Document: *d, Deleted: len(d.Data) == 0}
 	if !v.Deleted {
 		if reason := e.decodeBody(&v.Document); reason != "" {
-			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: pageNo, Reason: "a version in conflict: " + reason})
+			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: pageNo, Reason: "a conflicting version: " + reason})
 			return nil
 		}
 	}
@@ -133,7 +133,7 @@ func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *o
 		}
 		e.salvager.report.addDamagedValue(ValueDamage{
 			ID: d.ID, Verified: true, Page: pageNo,
-			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", possessive, a.Name),
+			Reason: fmt.Sprintf("%s attachment %q is lost: its content is missing or incomplete", possessive, a.Name),
 		})
 	}
 }
@@ -184,7 +184,7 @@ func (e *exporter) writeRevisions() error {
 // writeAttachments writes the contents that the written documents and revisions refer to.
 func (e *exporter) writeAttachments() error {
 	if n := e.contents.omitted; n > 0 {
-		e.salvager.report.note("%d contents of attachments were left out: no more than %d can be remembered", n, contentsMax)
+		e.salvager.report.note("%d attachment contents were skipped: at most %d can be tracked", n, contentsMax)
 	}
 	return e.contents.write(map[outputSet]*output{documentsOutput: &e.documents, deletedOutput: &e.deleted})
 }

@@ -274,7 +274,7 @@ func (e *extensionWriter) reportOrphans() error {
 			id, _, _ = segmentOwner(r)
 		}
 		if id != "" {
-			e.reportLoss(id, ref, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
+			e.reportLoss(id, ref, "its counters or time series were not written, because no version of the document that lists them was found")
 			return nil
 		}
 	}

@@ -65,7 +65,7 @@ func decodeHeader(b []byte) (h header, problem string) {
 	case binary.LittleEndian.Uint64(b[headerMagicOff:]) != headerMagic:
 		return header{}, "not a header"
 	case xxh3.Hash(b[:headerChecksumOff]) != binary.LittleEndian.Uint64(b[headerChecksumOff:]):
-		return header{}, "the checksum does not agree"
+		return header{}, "checksum mismatch"
 	}
 	version := binary.LittleEndian.Uint32(b[headerVersionOff:])
 	if version < headerVersionPlain || version > headerVersionEncrypted ||

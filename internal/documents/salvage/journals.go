@@ -64,7 +64,7 @@ func (sa *salvager) findRecords() (all []recordRef) {
 		sa.opts.Progress(sa.doneBytes, sa.totalBytes)
 	}
 	if sa.records.newerVersion > 0 {
-		sa.reportJournalProblem("there are transactions of journal format %d, this version reads up to %d: salvage with the version that wrote them",
+		sa.reportJournalProblem("found transactions in journal format %d, but this version reads up to %d: salvage with the version that wrote them",
 			sa.records.newerVersion, journal.Version)
 	}
 	sa.report.Journals.Records = len(all)
@@ -78,7 +78,7 @@ func (sa *salvager) chooseReplayStart(records []recordRef) (afterTx uint64) {
 		env, others := mostFrequentEnv(records)
 		sa.env = env
 		if others > 0 {
-			sa.reportJournalProblem("%d records are of other environments than the one with most of them", others)
+			sa.reportJournalProblem("%d records belong to a different environment than the majority", others)
 		}
 		return 0
 	}

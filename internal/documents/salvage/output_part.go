@@ -38,7 +38,7 @@ func createPart(fsys vfs.FS, name string, kind dump.Kind) (*outputPart, error) {
 		return nil, err
 	}
 	if err := file.Truncate(0); err != nil {
-		return nil, errors.Join(fmt.Errorf("empty %s: %w", name, err), file.Close())
+		return nil, errors.Join(fmt.Errorf("truncate %s: %w", name, err), file.Close())
 	}
 	p := &outputPart{
 		fs: fsys, name: name, file: file,

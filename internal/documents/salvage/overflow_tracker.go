@@ -48,6 +48,6 @@ func (t *overflowTracker) reportMissing(r *Report) {
 		delete(t.ids, run)
 	}
 	for _, run := range slices.Sorted(maps.Keys(t.ids)) {
-		r.addDamagedValue(ValueDamage{ID: t.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row leads to it"})
+		r.addDamagedValue(ValueDamage{ID: t.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row refers to it"})
 	}
 }

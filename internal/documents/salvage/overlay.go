@@ -79,7 +79,7 @@ func (o *overlay) apply(record journal.Record) error {
 
 func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 	if c.Page == 0 || c.Page >= record.NextPage || uint64(c.Pages) > record.NextPage-c.Page {
-		return &journal.DecodeError{Reason: fmt.Sprintf("page %d lies outside of the file", c.Page)}
+		return &journal.DecodeError{Reason: fmt.Sprintf("page %d is outside the file", c.Page)}
 	}
 	no := page.No(c.Page)
 	if c.Kind == journal.Free {

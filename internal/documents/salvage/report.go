@@ -142,7 +142,7 @@ func (o *OutputReport) extensionSummary() string {
 		{"counters", o.Counters},
 		{"time series", o.TimeSeries},
 		{"attachments", o.Attachments},
-		{"versions in conflict", o.Versions},
+		{"conflicting versions", o.Versions},
 		{"deleted ranges of time series", o.DeletedRanges},
 	} {
 		if part.n > 0 {

@@ -126,7 +126,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 	case blobrow.ChunkKind:
 		c, ok := blobrow.DecodeChunk(r)
 		if !ok {
-			return "it is no piece of an attachment", nil
+			return "it is not a valid attachment chunk", nil
 		}
 		ref.object.Lo, ref.part, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
 		rr.chunkBytes += int64(len(c.Data))
@@ -134,7 +134,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 	case countrow.Kind:
 		document, ok := countersOwner(r)
 		if !ok {
-			return "it is no group of counters", nil
+			return "it is not a valid counter group", nil
 		}
 		ref.object, ref.kind = xxh3.Hash128(document), countersRef
 		ref.part = xxh3.Hash(r.Field(countrow.FieldFirst))
@@ -142,7 +142,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 	case seriesrow.SegmentKind:
 		document, key, ok := segmentOwner(r)
 		if !ok {
-			return "it is no segment of a time series", nil
+			return "it is not a valid time series segment", nil
 		}
 		ref.object, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
 		ref.part = uint64(key.At - timeseries.InstantMin)
@@ -150,7 +150,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 	case seriesrow.DeletedKind:
 		document, _, ok := decodeDeletedRange(r)
 		if !ok {
-			return "it is no deleted range of a time series", nil
+			return "it is not a valid deleted range of a time series", nil
 		}
 		ref.object, ref.kind = xxh3.HashString128(document), deletedRangeRef
 		ref.part = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))

@@ -91,7 +91,7 @@ type salvager struct {
 func (sa *salvager) openSource() error {
 	info, err := sa.opts.FS.Stat(sa.opts.Dir)
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", sa.opts.Dir, err)
+		return fmt.Errorf("stat %s: %w", sa.opts.Dir, err)
 	}
 	dataPath := path.Join(sa.opts.Dir, dataName)
 	if !info.IsDir {
@@ -104,7 +104,7 @@ func (sa *salvager) openSource() error {
 	case err == nil:
 		sa.report.DataBytes = sa.data.sizeBytes
 	case errors.Is(err, fs.ErrNotExist):
-		sa.report.note("there is no data file: only what the journals hold can be found")
+		sa.report.note("there is no data file: only data in the journals can be recovered")
 	default:
 		sa.report.note("the data file cannot be opened: %v", err)
 	}
@@ -122,7 +122,7 @@ func (sa *salvager) checkAndLockDir() error {
 		return &NothingFoundError{Dir: sa.opts.Dir}
 	}
 	if slices.Contains(names, swapName) {
-		sa.report.note("a compaction was about to end: %s is an environment too, perhaps the newer one; it can be salvaged by itself",
+		sa.report.note("a compaction was about to finish: %s is also a storage environment, possibly the newer one; it can be salvaged separately",
 			path.Join(sa.opts.Dir, compactName))
 	}
 	if !slices.Contains(names, lockName) {
@@ -133,7 +133,7 @@ func (sa *salvager) checkAndLockDir() error {
 		return &BusyError{Dir: sa.opts.Dir}
 	}
 	if err != nil {
-		sa.report.note("whether a server has the files open could not be found out: %v", err)
+		sa.report.note("cannot determine whether a server has the files open: %v", err)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (sa *salvager) prepareOutput() error {
 		return &OutputError{Dir: sa.opts.Out, Reason: "it is inside the input directory, which salvage never changes"}
 	}
 	if err := sa.opts.FS.MkdirAll(out); err != nil {
-		return fmt.Errorf("make output directory: %w", err)
+		return fmt.Errorf("create output directory: %w", err)
 	}
 	names, err := sa.opts.FS.List(out)
 	if err != nil {
@@ -168,12 +168,12 @@ func (sa *salvager) prepareOutput() error {
 
 func (sa *salvager) readHeaders() error {
 	if sa.dataFileOnly {
-		sa.report.note("a data file alone: nothing tells how far it is complete")
+		sa.report.note("only a data file was found: cannot determine how complete it is")
 		return nil
 	}
 	sa.header, sa.report.Headers = readHeaders(sa.opts.FS, sa.opts.Dir)
 	if sa.header == nil {
-		sa.report.note("no header is valid: nothing tells how far the data file is complete")
+		sa.report.note("no header is valid: cannot determine how complete the data file is")
 		return nil
 	}
 	sa.env, sa.nextPage = sa.header.env, sa.header.nextPage
@@ -263,7 +263,7 @@ func (sa *salvager) reportLostTail(newestTx uint64) {
 		lastKnownTx = max(lastKnownTx, sa.header.tx)
 	}
 	if lastKnownTx > 0 && newestTx > lastKnownTx && !sa.opts.IgnoreJournals {
-		sa.reportJournalProblem("the end is missing: there are pages of transaction %d, the journals end with %d", newestTx, lastKnownTx)
+		sa.reportJournalProblem("the latest transactions are missing: found pages of transaction %d, but the journals end at %d", newestTx, lastKnownTx)
 	}
 }
 

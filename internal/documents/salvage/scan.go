@@ -230,7 +230,7 @@ func (s *scan) handleValid(no page.No, data []byte, outdated bool) error {
 func (s *scan) reportOutdated(no, pages page.No) {
 	s.report.Journals.Outdated += int(pages)
 	for i := range pages {
-		s.report.addDamagedPage(no+i, "perhaps outdated: of its newest version nothing is left")
+		s.report.addDamagedPage(no+i, "possibly outdated: its newest version is lost")
 	}
 }
 
@@ -324,7 +324,7 @@ func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
 	if s.usage.classify(no, nil) == unused {
 		s.report.Pages.Unused++
 	} else {
-		s.report.addDamagedPage(no, fmt.Sprintf("page %d in its place", checksumErr.Got))
+		s.report.addDamagedPage(no, fmt.Sprintf("contains page %d instead", checksumErr.Got))
 	}
 	switch page.KindOf(data) {
 	case page.SectionData:

@@ -51,7 +51,7 @@ func (s *scan) scanCell(no page.No, cell []byte, usage pageUsage) error {
 	if err != nil || len(rest) > 0 {
 		if bytes.HasPrefix(cell, []byte(row.Magic)) && usage != unused {
 			s.report.Rows.Malformed++
-			s.report.addDamagedValue(ValueDamage{ID: unverifiedID(cell), Page: no, Reason: "the row is not what its checksum says"})
+			s.report.addDamagedValue(ValueDamage{ID: unverifiedID(cell), Page: no, Reason: "row checksum mismatch"})
 		}
 		return nil // a cell that does not start with row.Magic does not belong to a table
 	}

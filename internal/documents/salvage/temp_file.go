@@ -27,7 +27,7 @@ func (f *tempFile) write(b []byte, off int64) error {
 	if f.file == nil {
 		file, err := f.fs.Open(f.name, vfs.Write|vfs.Create)
 		if err != nil {
-			return fmt.Errorf("make temporary file: %w", err)
+			return fmt.Errorf("create temporary file: %w", err)
 		}
 		f.file = file
 	}

@@ -70,7 +70,7 @@ func (c *checker) checkSegments() {
 			c.report(fmt.Errorf("series %q: %w", seriesKey, err))
 			continue
 		case key.At != segment.Start():
-			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment under the key of another"})
+			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment's start does not match its key"})
 		case sameSeries && key.At < prevEnd:
 			c.report(&CorruptError{
 				Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String(),
@@ -93,7 +93,7 @@ func (c *checker) checkRecords() {
 		if err == nil && (st != timeseries.Stats{Entries: r.Entries, Start: r.Start, End: r.End}) {
 			seriesKey := string(seriesrow.AppendSeriesKey(nil, []byte(r.Document), r.Name))
 			err = &CorruptError{Where: recordsTree, SeriesKey: seriesKey, Reason: fmt.Sprintf(
-				"it says %d entries from %s to %s, there are %d from %s to %s", r.Entries, r.Start, r.End, st.Entries, st.Start, st.End)}
+				"the record has %d entries from %s to %s, but found %d from %s to %s", r.Entries, r.Start, r.End, st.Entries, st.Start, st.End)}
 		}
 		c.report(err)
 	}
@@ -106,7 +106,7 @@ func (c *checker) checkDeletedRanges() {
 		}
 		if r, err := decodeDeletedSpan(&row); err != nil || r.empty() {
 			c.report(&CorruptError{
-				Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("no range: %v", err),
+				Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("invalid range: %v", err),
 			})
 		}
 	}

@@ -152,7 +152,7 @@ func (s *Store) DeletedRangeRows(tx storage.Tx, after int64) (table.Sequence, er
 func decodeSegmentInfo(row *table.Row) (info SegmentInfo, err error) {
 	seriesKey, ok := row.Field(seriesrow.FieldSeriesKey), false
 	if info.Document, info.Name, ok = seriesrow.SplitSeriesKey(seriesKey); !ok {
-		return info, &CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "it is no place"}
+		return info, &CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "invalid series key"}
 	}
 	info.Etag = int64(binary.BigEndian.Uint64(row.Field(seriesrow.FieldEtag)))
 	info.Key, err = timeseries.DecodeKey(row.Field(seriesrow.FieldKey))

@@ -51,7 +51,7 @@ func decodeRecord(seriesKey, value []byte) (Record, error) {
 	document, name, ok := seriesrow.SplitSeriesKey(seriesKey)
 	if !ok || len(value) < recordHeaderBytes || value[0] != recordVersion {
 		return Record{}, &CorruptError{
-			Where: recordsTree, SeriesKey: string(seriesKey), Reason: "unknown version, too short, or in no place",
+			Where: recordsTree, SeriesKey: string(seriesKey), Reason: "unknown version, too short, or invalid series key",
 		}
 	}
 	instant := func(off int) timeseries.Instant { return timeseries.Instant(binary.BigEndian.Uint64(value[off:])) }
@@ -63,11 +63,11 @@ func decodeRecord(seriesKey, value []byte) (Record, error) {
 	rest := value[recordHeaderBytes:]
 	n := int(binary.BigEndian.Uint16(value[offCollectionLen:]))
 	if n > len(rest) {
-		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name of the collection is cut off"}
+		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the collection name is truncated"}
 	}
 	r.Collection, r.Name = string(rest[:n]), string(rest[n:])
 	if timeseries.FoldName(r.Name) != name {
-		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name is that of another series"}
+		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name does not match the series key"}
 	}
 	return r, nil
 }

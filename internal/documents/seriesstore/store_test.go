@@ -159,9 +159,9 @@ func TestCheck_DetectsInconsistencies(t *testing.T) {
 		_, err = tree.Delete([]byte(key))
 		return err
 	})
-	wantProblem("it says 4 entries", corruptRecord(func(v []byte) []byte { v[8]++; return v }))
+	wantProblem("the record has 4 entries", corruptRecord(func(v []byte) []byte { v[8]++; return v }))
 	wantProblem("unknown version", corruptRecord(func(v []byte) []byte { v[0]++; return v }))
 	wantProblem("unknown version, too short", corruptRecord(func(v []byte) []byte { return v[:20] }))
-	wantProblem("cut off", corruptRecord(func(v []byte) []byte { v[45] = 9; return v }))
-	wantProblem("another series", corruptRecord(func(v []byte) []byte { v[len(v)-1]++; return v }))
+	wantProblem("is truncated", corruptRecord(func(v []byte) []byte { v[45] = 9; return v }))
+	wantProblem("does not match the series key", corruptRecord(func(v []byte) []byte { v[len(v)-1]++; return v }))
 }

@@ -59,7 +59,7 @@ func ParseConfiguration(text []byte) (*Configuration, error) {
 		text = []byte("null")
 	}
 	if err := json.Unmarshal(text, c); err != nil {
-		return nil, invalidf("the configuration of time series cannot be read: %v", err)
+		return nil, invalidf("invalid time series configuration: %v", err)
 	}
 	return c, c.Normalize()
 }

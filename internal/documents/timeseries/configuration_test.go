@@ -107,7 +107,7 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("B", unlimited, seconds(5))), "the same aggregation time, 5 seconds")
 	checkNormalize(newConfiguration(noRawPolicy, policy("", unlimited, seconds(5))), "empty")
 	checkNormalize(newConfiguration(noRawPolicy, policy("a@b", unlimited, seconds(5))), "@")
-	checkNormalize(newConfiguration(noRawPolicy, policy("RawPolicy", unlimited, seconds(5))), "belongs to the policy of raw entries")
+	checkNormalize(newConfiguration(noRawPolicy, policy("RawPolicy", unlimited, seconds(5))), "is reserved for the raw policy")
 	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(0))), "aggregation time of the policy 'A' must be greater than zero")
 	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, unlimited)), "aggregation time of the policy 'A' must be greater than zero")
 	checkNormalize(newConfiguration(noRawPolicy, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")

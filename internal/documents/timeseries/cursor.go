@@ -159,7 +159,7 @@ func (c *Cursor) readValue(state *columnState) float64 {
 // previous value at the window's position.
 func (c *Cursor) readXORBits(state *columnState) {
 	if state.width == 0 || state.leading+state.width > 64 {
-		c.fail("window of a value")
+		c.fail("invalid bit window for a value")
 		return
 	}
 	state.previous ^= c.bits.read(state.width) << (64 - state.leading - state.width)
@@ -173,7 +173,7 @@ func (c *Cursor) readDecimal(state *columnState) {
 	step.units = c.bits.readSigned(unitBits[step.class])
 	before := math.Float64frombits(state.previous)
 	if !(math.Abs(before) < decimalMax) { // also true for NaN
-		c.fail("step in units from a value that has none")
+		c.fail("decimal delta from a value that has no decimal encoding")
 		return
 	}
 	state.previous = math.Float64bits(step.apply(before))
@@ -184,7 +184,7 @@ func (c *Cursor) finish() {
 	h := c.segment.header
 	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tagIndex != h.lastTag ||
 		c.entry.Round != h.lastRound || c.bits.off != h.streamBits {
-		c.fail("the stream ends elsewhere than the head says")
+		c.fail("the end of the stream does not match the header")
 	}
 }
 

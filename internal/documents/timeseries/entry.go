@@ -26,11 +26,11 @@ type Entry struct {
 func (e Entry) check() error {
 	switch {
 	case !e.At.inRange():
-		return invalidf("the time of an entry lies outside the years 1 to 9999")
+		return invalidf("the timestamp of an entry is outside the years 1 to 9999")
 	case len(e.Values) > ValuesMax:
-		return &LimitError{What: "values of an entry", Got: len(e.Values), Max: ValuesMax}
+		return &LimitError{What: "values in an entry", Got: len(e.Values), Max: ValuesMax}
 	case len(e.Tag) > TagBytesMax:
-		return &LimitError{What: "bytes of a tag", Got: len(e.Tag), Max: TagBytesMax}
+		return &LimitError{What: "bytes in a tag", Got: len(e.Tag), Max: TagBytesMax}
 	case e.Dead && len(e.Values) != 0:
 		return invalidf("the dead entry at %s has values", e.At)
 	case !e.Dead && len(e.Values) == 0:

@@ -19,7 +19,7 @@ func invalidf(format string, args ...any) error {
 
 // LimitError reports that a limit was exceeded.
 type LimitError struct {
-	What     string // in the plural, such as "values of an entry"
+	What     string // in the plural, such as "values in an entry"
 	Got, Max int
 }
 

@@ -174,7 +174,7 @@ func appendHeader(dst []byte, h header) []byte {
 // error is a *CorruptError.
 func decodeHeader(src []byte) (header, error) {
 	if len(src) < headerBytes || len(src) > SegmentBytesMax {
-		return header{}, &CorruptError{Reason: "no segment has this length"}
+		return header{}, &CorruptError{Reason: "invalid segment length"}
 	}
 	h := header{
 		columnCount: int(src[columnsOff]),
@@ -187,7 +187,7 @@ func decodeHeader(src []byte) (header, error) {
 	}
 	if h.hasRounds {
 		if len(src) < roundsHeaderBytes {
-			return header{}, &CorruptError{Reason: "no segment has this length"}
+			return header{}, &CorruptError{Reason: "invalid segment length"}
 		}
 		h.lastRound, h.maxRound = binary.LittleEndian.Uint32(src[lastRoundOff:]), binary.LittleEndian.Uint32(src[maxRoundOff:])
 	}
@@ -197,9 +197,9 @@ func decodeHeader(src []byte) (header, error) {
 	case h.lastRound > h.maxRound || h.hasRounds && h.maxRound == 0:
 		return header{}, &CorruptError{Off: lastRoundOff, Reason: "rounds"}
 	case h.columnCount > ValuesMax || h.columnCount == 0 && h.live > 0:
-		return header{}, &CorruptError{Off: columnsOff, Reason: "number of columns"}
+		return header{}, &CorruptError{Off: columnsOff, Reason: "invalid number of columns"}
 	case h.entries == 0 || h.entries > EntriesMax || h.entries*entryBitsMin > h.streamBits:
-		return header{}, &CorruptError{Off: entriesOff, Reason: "number of entries"}
+		return header{}, &CorruptError{Off: entriesOff, Reason: "invalid number of entries"}
 	case h.live > h.entries:
 		return header{}, &CorruptError{Off: liveOff, Reason: "more live entries than entries"}
 	case !h.start.inRange():
@@ -209,7 +209,7 @@ func decodeHeader(src []byte) (header, error) {
 	case h.step > h.span:
 		return header{}, &CorruptError{Off: stepOff, Reason: "step longer than the span"}
 	case h.tagCount > TagsMax:
-		return header{}, &CorruptError{Off: tagsOff, Reason: "number of tags"}
+		return header{}, &CorruptError{Off: tagsOff, Reason: "invalid number of tags"}
 	case h.lastValues > h.columnCount:
 		return header{}, &CorruptError{Off: lastValuesOff, Reason: "last entry with more values than columns"}
 	case h.lastTag > h.tagCount:

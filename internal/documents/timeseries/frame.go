@@ -21,7 +21,7 @@ type Frame struct {
 // check returns an error unless exactly one field is positive and the other is zero.
 func (f Frame) check() error {
 	if f.Months < 0 || f.Millis < 0 || (f.Months == 0) == (f.Millis == 0) {
-		return invalidf("a time frame has a number of months or of milliseconds, one of them, and greater than 0")
+		return invalidf("a time frame must be a positive number of either months or milliseconds")
 	}
 	return nil
 }

@@ -140,15 +140,15 @@ func (s Segment) CheckIncoming(kind Kind, key Key) error {
 		entriesRead++
 		switch {
 		case first && entryKey != key:
-			return &CorruptError{Off: startOff, Reason: "it is under the key of another"}
+			return &CorruptError{Off: startOff, Reason: "the segment does not match its key"}
 		case !first && entryKey.Compare(last) <= 0:
-			return &CorruptError{Off: startOff, Reason: "two entries in one place"}
+			return &CorruptError{Off: startOff, Reason: "duplicate or out-of-order entries"}
 		case kind == Plain && e.Dead && e.Tag != "":
 			return &CorruptError{Off: tagsOff, Reason: "a dead entry has a tag"}
 		case kind == Incremental && e.Tag == "":
-			return &CorruptError{Off: tagsOff, Reason: "an increment of no replica"}
+			return &CorruptError{Off: tagsOff, Reason: "an increment has no replica tag"}
 		case kind == Incremental && slices.ContainsFunc(e.Values, math.IsNaN):
-			return &CorruptError{Off: startOff, Reason: "an increment that is no number"}
+			return &CorruptError{Off: startOff, Reason: "an increment is NaN"}
 		}
 		last = entryKey
 		if err := e.check(); err != nil {

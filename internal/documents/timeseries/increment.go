@@ -46,11 +46,11 @@ func checkIncrement(replica string, e Entry) error {
 		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(replica), TagBytesMax-len(incrementTag))
 	}
 	if e.Tag != "" || e.Dead {
-		return invalidf("an increment has no tag: its node is its tag")
+		return invalidf("an increment cannot have a tag: its node is used as the tag")
 	}
 	for _, v := range e.Values {
 		if math.IsNaN(v) || math.IsInf(v, 0) {
-			return invalidf("the increment at %s is no finite number", e.At)
+			return invalidf("the increment at %s is not a finite number", e.At)
 		}
 	}
 	return e.check()

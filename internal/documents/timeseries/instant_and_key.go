@@ -61,7 +61,7 @@ func AppendKey(dst []byte, k Key) []byte {
 // DecodeKey decodes all of src as a key. The error is a *CorruptError.
 func DecodeKey(src []byte) (Key, error) {
 	if len(src) < keyTimeBytes || len(src) > keyTimeBytes+TagBytesMax {
-		return Key{}, &CorruptError{Reason: "the key has a length that no key has"}
+		return Key{}, &CorruptError{Reason: "invalid key length"}
 	}
 	at := Instant(binary.BigEndian.Uint64(src) ^ signBit)
 	if !at.inRange() {

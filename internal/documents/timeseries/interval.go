@@ -32,11 +32,11 @@ func (i *Interval) UnmarshalJSON(data []byte) error {
 	}
 	var text string
 	if err := json.Unmarshal(data, &text); err != nil {
-		return invalidf("an interval is a text like \"00:30:00\", not %s", data)
+		return invalidf("an interval must be a string such as \"00:30:00\", not %s", data)
 	}
 	parsed, ok := timespan.ParseClock(text)
 	if !ok {
-		return invalidf("interval %q: it is written as hours:minutes:seconds, days before it with a point", text)
+		return invalidf("interval %q: expected [days.]hours:minutes:seconds", text)
 	}
 	*i = Interval(parsed)
 	return nil

@@ -41,7 +41,7 @@ func (m Measure) check() error {
 		return invalidf("unknown measure of time series values")
 	}
 	if m.Kind == Percentile && !(m.Percent >= 0 && m.Percent <= 100) {
-		return invalidf("a percentile lies between 0 and 100")
+		return invalidf("a percentile must be between 0 and 100")
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (s *rawStats) add(at Instant, v float64, n int, keepValues bool) {
 func (g *group) add(s Sample, q Query) error {
 	if s.IsRollup {
 		if q.needsRawEntries() {
-			return invalidf("percentile, slope and standard deviation cannot be told of rolled up entries")
+			return invalidf("percentile, slope and standard deviation cannot be computed from rolled up entries")
 		}
 		columns := RollupColumns(s.Entry)
 		for i := range columns {
@@ -99,7 +99,7 @@ func (g *group) add(s Sample, q Query) error {
 	g.entries++
 	keepValues := slices.ContainsFunc(q.Measures, func(m Measure) bool { return m.Kind == Percentile })
 	if keepValues && g.entries > SamplesMax {
-		return &LimitError{What: "values of one bucket for a percentile", Got: g.entries, Max: SamplesMax}
+		return &LimitError{What: "values in one bucket for a percentile", Got: g.entries, Max: SamplesMax}
 	}
 	for i, v := range s.Values {
 		g.columns = g.columns.ensure(i)

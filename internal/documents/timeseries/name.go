@@ -48,13 +48,13 @@ func CheckName(name string) error {
 	case strings.TrimSpace(name) == "":
 		return invalidf("the name of a time series is empty")
 	case len(name) > NameBytesMax:
-		return &LimitError{What: "bytes of a time series' name", Got: len(name), Max: NameBytesMax}
+		return &LimitError{What: "bytes in a time series name", Got: len(name), Max: NameBytesMax}
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
-		return invalidf("the name of a time series has characters that cannot be printed: %q", name)
+		return invalidf("the name of a time series has unprintable characters: %q", name)
 	case strings.Contains(name, rollupSeparator):
-		return invalidf("the name of a time series has no %q, which only rolled up series have: %q", rollupSeparator, name)
+		return invalidf("the name of a time series cannot contain %q, which is reserved for rollups: %q", rollupSeparator, name)
 	case len(name) == len(incrementalPrefix) && KindOf(name) == Incremental:
-		return invalidf("the name of an incremental time series goes on after %q", name)
+		return invalidf("an incremental time series needs a name after the prefix %q", name)
 	}
 	return nil
 }

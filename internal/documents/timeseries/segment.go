@@ -23,7 +23,7 @@ func Open(data []byte) (Segment, error) {
 		off += 1 + int(data[off])
 	}
 	if off+(h.streamBits+7)/8 != len(data) {
-		return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "the stream has another length than the head says"}
+		return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "the stream's length does not match the header"}
 	}
 	return Segment{header: h, data: data, stream: data[off:]}, nil
 }
@@ -117,15 +117,15 @@ func (s Segment) check(visit func(Entry) error) error {
 	case c.Err() != nil:
 		return c.Err()
 	case maxRound != s.header.maxRound:
-		return &CorruptError{Off: maxRoundOff, Reason: "the stream has another greatest round"}
+		return &CorruptError{Off: maxRoundOff, Reason: "the stream's highest round does not match the header"}
 	case live != s.header.live:
-		return &CorruptError{Off: liveOff, Reason: "the stream has another number of live entries"}
+		return &CorruptError{Off: liveOff, Reason: "the stream's live entry count does not match the header"}
 	case len(columns) != s.header.columnCount:
-		return &CorruptError{Off: columnsOff, Reason: "the stream has another number of columns"}
+		return &CorruptError{Off: columnsOff, Reason: "the stream's column count does not match the header"}
 	}
 	for i, want := range columns {
 		if got, w := s.column(i); !got.equal(want) || w != c.columns[i].window {
-			return &CorruptError{Off: s.header.bytes() + i*columnBytes, Reason: "the column does not sum up the stream"}
+			return &CorruptError{Off: s.header.bytes() + i*columnBytes, Reason: "the column summary does not match the stream"}
 		}
 	}
 	return nil

@@ -311,8 +311,8 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 		}
 	}
 	for _, reason := range []string{
-		"window of a value", "entries out of order", "entry with more values than columns", "entry with an unknown tag",
-		"time outside the span of the segment", "step in units from a value that has none",
+		"invalid bit window for a value", "entries out of order", "entry with more values than columns", "entry with an unknown tag",
+		"time outside the span of the segment", "decimal delta from a value that has no decimal encoding",
 	} {
 		if reasonCounts[reason] == 0 {
 			t.Errorf("no random stream failed with the reason %s; reasons seen: %v", reason, reasonCounts)

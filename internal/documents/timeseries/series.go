@@ -63,11 +63,11 @@ func overwrite(old, next Entry) Entry {
 // *InvalidError or a *LimitError before it writes anything.
 func (s *Series) Append(entries []Entry) (Change, error) {
 	if s.kind != Plain {
-		return Change{}, invalidf("entries are appended to plain series only; an incremental one takes increments")
+		return Change{}, invalidf("cannot append to an incremental time series: increment it instead")
 	}
 	for _, e := range entries {
 		if e.Dead {
-			return Change{}, invalidf("the entry at %s is dead: deleting is another call", e.At)
+			return Change{}, invalidf("the entry at %s is marked as deleted: use a delete operation instead", e.At)
 		}
 		if err := e.check(); err != nil {
 			return Change{}, err
@@ -88,7 +88,7 @@ func (s *Series) setRounds(entries []Entry) []Entry {
 // series. The entries must not have tags.
 func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 	if s.kind != Incremental {
-		return Change{}, invalidf("increments go to incremental series only; a plain one takes appends")
+		return Change{}, invalidf("cannot increment a non-incremental time series: append to it instead")
 	}
 	batch := make([]Entry, 0, len(entries))
 	for _, e := range entries {
@@ -132,7 +132,7 @@ func (s *Series) checkMergeInput(e Entry) error {
 		return invalidf("the dead entry at %s has a tag", e.At)
 	}
 	if s.kind == Incremental && e.Tag == "" {
-		return invalidf("the entry at %s has no tag that says whose it is", e.At)
+		return invalidf("the entry at %s has no tag identifying its replica", e.At)
 	}
 	return e.check()
 }

@@ -53,7 +53,7 @@ func openFoundSegment(key Key, data []byte, err error) (foundSegment, error) {
 	}
 	segment, err := Open(data)
 	if err == nil && segment.Start() != key.At {
-		err = &CorruptError{Off: startOff, Reason: "start is not that of the key, " + key.At.String()}
+		err = &CorruptError{Off: startOff, Reason: "start does not match the key's time, " + key.At.String()}
 	}
 	return foundSegment{key: key, segment: segment, ok: err == nil}, err
 }

@@ -33,7 +33,7 @@ func (u *Unit) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return invalidf("unit of time %q: None, Second and Month are known", text)
+	return invalidf("unknown time unit %q: use None, Second or Month", text)
 }
 
 // TimeValue is a duration in seconds or calendar months, or an unlimited one.

@@ -13,7 +13,7 @@ func (c *CollectionConfiguration) normalize() error {
 		c.Policies = []Policy{} // clients expect a list, not null
 	}
 	if len(c.Policies) > PoliciesMax {
-		return &LimitError{What: "time series policies of a collection", Got: len(c.Policies), Max: PoliciesMax}
+		return &LimitError{What: "time series policies for a collection", Got: len(c.Policies), Max: PoliciesMax}
 	}
 	if err := c.normalizeRawPolicy(); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (c *CollectionConfiguration) normalizeRawPolicy() error {
 		c.RawPolicy.Name = RawPolicyName
 	}
 	if !strings.EqualFold(c.RawPolicy.Name, RawPolicyName) {
-		return invalidf("the raw policy has the name '%s' and must have '%s'", c.RawPolicy.Name, RawPolicyName)
+		return invalidf("the raw policy is named '%s' but must be named '%s'", c.RawPolicy.Name, RawPolicyName)
 	}
 	return checkRetention(RawPolicyName, c.RawPolicy.RetentionTime)
 }
@@ -50,13 +50,13 @@ func (c *CollectionConfiguration) normalizeRawPolicy() error {
 // check validates a policy independently of the others.
 func (p Policy) check() error {
 	if err := CheckName(p.Name); err != nil {
-		return fmt.Errorf("the name of a policy becomes a part of names of series: %w", err)
+		return fmt.Errorf("a policy name must be valid as part of a time series name: %w", err)
 	}
 	if len(p.Name) > PolicyNameBytesMax {
-		return &LimitError{What: "bytes of the name of a time series policy", Got: len(p.Name), Max: PolicyNameBytesMax}
+		return &LimitError{What: "bytes in a time series policy name", Got: len(p.Name), Max: PolicyNameBytesMax}
 	}
 	if strings.EqualFold(p.Name, RawPolicyName) {
-		return invalidf("the name '%s' belongs to the policy of raw entries", p.Name)
+		return invalidf("the name '%s' is reserved for the raw policy", p.Name)
 	}
 	if p.AggregationTime.Unit == None || p.AggregationTime.Value <= 0 {
 		return invalidf("the aggregation time of the policy '%s' must be greater than zero", p.Name)
@@ -131,7 +131,7 @@ func (c *Configuration) checkValueNames() error {
 	for collection, series := range c.NamedValues {
 		for name, values := range series {
 			if len(values) > ValuesMax {
-				return &LimitError{What: "names of values of time series " + name, Got: len(values), Max: ValuesMax}
+				return &LimitError{What: "value names for time series " + name, Got: len(values), Max: ValuesMax}
 			}
 			if slices.Contains(values, "") {
 				return invalidf("a value of time series %q in collection %q has an empty name", name, collection)
@@ -164,7 +164,7 @@ func (c *Configuration) NameValues(collection, series string, values []string, u
 		}
 	}
 	if _, existing := names[key]; existing && !update {
-		return invalidf("the values of time series %q in collection %q have names already", series, collection)
+		return invalidf("the values of time series %q in collection %q already have names", series, collection)
 	}
 	names[key] = slices.Clone(values)
 	return c.checkValueNames()

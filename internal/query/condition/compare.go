@@ -60,7 +60,7 @@ func (b *builder) bound(v jsondoc.Value, at rql.Value, noBoundMarker string, inc
 	case jsondoc.Null:
 		return nil
 	case jsondoc.Array, jsondoc.Object:
-		b.reject(at.Position(), "an "+v.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
+		b.reject(at.Position(), "an "+v.Kind().String()+" cannot be used in a range comparison", "compare with a number or a string")
 	case jsondoc.String:
 		if v.Str() == noBoundMarker {
 			return nil
@@ -80,7 +80,7 @@ func (b *builder) between(c *rql.Between) predicate {
 	if rng.low != nil && rng.high != nil && (rng.low.value.Kind() == jsondoc.Number) != (rng.high.value.Kind() == jsondoc.Number) {
 		b.reject(c.High.Position(),
 			"a range cannot begin with a "+kindName(rng.low.value)+" and end with a "+kindName(rng.high.value),
-			"give both bounds in one kind")
+			"use the same type for both bounds")
 	}
 	return f.within(rng)
 }
@@ -89,7 +89,7 @@ func kindName(v jsondoc.Value) string {
 	if v.Kind() == jsondoc.Number {
 		return "number"
 	}
-	return "text"
+	return "string"
 }
 
 // in returns the predicate for "field in (…)", which holds if the field has any of the listed

@@ -105,8 +105,8 @@ func (b *builder) condition(c rql.Condition) predicate {
 	case *rql.Test:
 		return b.call(c)
 	}
-	return b.reject(c.Position(), functionName(c)+" cannot be answered by looking at one document",
-		"an index answers it: use it in the where clause")
+	return b.reject(c.Position(), functionName(c)+" cannot be evaluated on a single document",
+		"it requires an index: use it in the where clause")
 }
 
 func (b *builder) conditions(terms []rql.Condition) []predicate {

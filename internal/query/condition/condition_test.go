@@ -210,14 +210,14 @@ func TestNew_RejectsInvalidConditions(t *testing.T) {
 		}
 	}
 	check("A = $p", "", "line 1, column 28: parameter $p has no value")
-	check("A between 1 and 'b'", "", "line 1, column 40: a range cannot begin with a number and end with a text; give both bounds in one kind")
-	check("A < $p", `{"p":[1]}`, "line 1, column 28: an array is neither less nor greater than anything; compare with a number or a text")
-	check("A = 1e999", "", "line 1, column 28: the number 1e999 is out of range; numbers reach up to 1.7e308")
-	check("startsWith(A, 5)", "", "line 1, column 38: startsWith() looks for a text, not for 5; put it in quotes")
-	check("regex(A, '(')", "", "line 1, column 33: invalid pattern: missing closing ): `(`; its syntax is that of RE2")
+	check("A between 1 and 'b'", "", "line 1, column 40: a range cannot begin with a number and end with a string; use the same type for both bounds")
+	check("A < $p", `{"p":[1]}`, "line 1, column 28: an array cannot be used in a range comparison; compare with a number or a string")
+	check("A = 1e999", "", "line 1, column 28: the number 1e999 is out of range; the largest number is 1.7e308")
+	check("startsWith(A, 5)", "", "line 1, column 38: startsWith() expects a string, not 5; put it in quotes")
+	check("regex(A, '(')", "", "line 1, column 33: invalid pattern: missing closing ): `(`; use RE2 syntax")
 	check("count() > 5", "", "line 1, column 24: count() is neither a field nor id(); write the field first: Total > 5")
 	check("o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
 	check("moreLikeThis($p)", "",
-		"line 1, column 24: moreLikeThis() cannot be answered by looking at one document; an index answers it: use it in the where clause")
-	check("A = cmpxchg('k')", "", "line 1, column 28: cmpxchg('k') cannot stand here; write a text, a number, true, false, null or a parameter")
+		"line 1, column 24: moreLikeThis() cannot be evaluated on a single document; it requires an index: use it in the where clause")
+	check("A = cmpxchg('k')", "", "line 1, column 28: cmpxchg('k') is not allowed here; write a string, a number, true, false, null or a parameter")
 }

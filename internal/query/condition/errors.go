@@ -30,9 +30,9 @@ func (e *InvalidError) MessageAndHint() (what, instead string) { return e.What, 
 // NotStringError returns the error for an argument v of a function that requires a string.
 func NotStringError(v rql.Value, function string) error {
 	if p, ok := v.(*rql.Param); ok {
-		return &ParameterError{p.Pos, p.Name, "is not a text, as " + function + "() needs it"}
+		return &ParameterError{p.Pos, p.Name, "is not a string, which " + function + "() requires"}
 	}
-	return &InvalidError{v.Position(), function + "() looks for a text, not for " + rql.FormatValue(v), "put it in quotes"}
+	return &InvalidError{v.Position(), function + "() expects a string, not " + rql.FormatValue(v), "put it in quotes"}
 }
 
 // CheckLength returns an error if text, the value of the argument v of a function, is longer than
@@ -42,7 +42,7 @@ func CheckLength(v rql.Value, text, function string, limit int) error {
 		return nil
 	}
 	return &InvalidError{
-		v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", limit),
+		v.Position(), fmt.Sprintf("the argument of %s() is %d bytes long", function, len(text)), fmt.Sprintf("the limit is %d", limit),
 	}
 }
 

@@ -32,8 +32,8 @@ func (b *builder) match(c *rql.Match) predicate {
 	case rql.Regex:
 		matches = b.pattern(arg, f.mode, c.Text.Position())
 	default:
-		return b.reject(c.Pos, "lucene() cannot be answered by looking at one document",
-			"use it in the where clause; or search(…) for words, startsWith(…) and regex(…) for parts of texts")
+		return b.reject(c.Pos, "lucene() cannot be evaluated on a single document",
+			"use it in the where clause; or use search(…) for words, startsWith(…) and regex(…) for substrings")
 	}
 	return f.matching(func(v jsondoc.Value) bool {
 		text, ok := comparisonText(v, f.mode)
@@ -56,7 +56,7 @@ func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(str
 	re, err := regexp.Compile(flags + pattern)
 	if err != nil {
 		reason := strings.TrimPrefix(err.Error(), "error parsing regexp: ")
-		b.reject(at, "invalid pattern: "+strings.Replace(reason, "`"+flags, "`", 1), "its syntax is that of RE2")
+		b.reject(at, "invalid pattern: "+strings.Replace(reason, "`"+flags, "`", 1), "use RE2 syntax")
 		return nil
 	}
 	return re.MatchString

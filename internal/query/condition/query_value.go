@@ -23,7 +23,7 @@ func (b *builder) value(v rql.Value) jsondoc.Value {
 	case *rql.Param:
 		return b.parameter(v)
 	}
-	b.reject(v.Position(), rql.FormatValue(v)+" cannot stand here", "write a text, a number, true, false, null or a parameter")
+	b.reject(v.Position(), rql.FormatValue(v)+" is not allowed here", "write a string, a number, true, false, null or a parameter")
 	return jsondoc.Value{}
 }
 
@@ -41,7 +41,7 @@ func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 	}
 	f, ok := n.Float64()
 	if !ok {
-		b.reject(n.Pos, "the number "+n.Text+" is out of range", "numbers reach up to 1.7e308")
+		b.reject(n.Pos, "the number "+n.Text+" is out of range", "the largest number is 1.7e308")
 		return jsondoc.Value{}
 	}
 	return mustParse(strconv.AppendFloat(nil, f, 'g', -1, 64))
@@ -69,7 +69,7 @@ func Words(v jsondoc.Value) string {
 func (b *builder) number(v rql.Value, low, high float64, what string) float64 {
 	f, ok := b.value(v).Float64()
 	if b.err == nil && (!ok || f < low || f > high) {
-		b.reject(v.Position(), fmt.Sprintf("%s is a number from %v to %v, not %s", what, low, high, rql.FormatValue(v)), "")
+		b.reject(v.Position(), fmt.Sprintf("%s must be a number from %v to %v, not %s", what, low, high, rql.FormatValue(v)), "")
 	}
 	return f
 }

@@ -83,7 +83,7 @@ func (b *builder) proximity(c *rql.Proximity) predicate {
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
 	words := Words(b.value(c.Term.Terms))
 	if strings.Contains(words, "*") {
-		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
+		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
 	b.check(CheckLength(c.Term.Terms, words, "proximity", ProximityBytesMax))
 	wanted := map[string]bool{}

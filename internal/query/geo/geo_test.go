@@ -26,16 +26,16 @@ func TestParse_RejectsInvalidWKT(t *testing.T) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
-	wantError("", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	wantError("HOUSE (1 2)", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	wantError("POINT (1)", "shape, character 9: want a number")
-	wantError("POINT 1 2", "shape, character 7: want (")
-	wantError("POINT (1 2) x", "shape, character 13: nothing may follow the shape")
+	wantError("", "shape, character 1: expected a shape type, such as POINT or POLYGON")
+	wantError("HOUSE (1 2)", "shape, character 1: expected a shape type, such as POINT or POLYGON")
+	wantError("POINT (1)", "shape, character 9: expected a number")
+	wantError("POINT 1 2", "shape, character 7: expected (")
+	wantError("POINT (1 2) x", "shape, character 13: unexpected text after the shape")
 	wantError("POINT EMPTY", "shape, character 12: the shape is empty")
-	wantError("LINESTRING (1 2)", "shape, character 17: a line has two points at least")
-	wantError("POLYGON ((0 0, 1 0, 1 1))", "shape, character 25: a polygon ends where it begins, and has three other points at least")
-	wantError("CIRCLE (1 2 d=-3)", "shape, character 17: a radius is not below 0")
-	wantError("POLYGON ((0 0, 1 0, 1 1, 0 0)", "shape, character 30: want )")
+	wantError("LINESTRING (1 2)", "shape, character 17: a line must have at least two points")
+	wantError("POLYGON ((0 0, 1 0, 1 1))", "shape, character 25: a polygon must end at its first point and have at least three other points")
+	wantError("CIRCLE (1 2 d=-3)", "shape, character 17: a radius must not be negative")
+	wantError("POLYGON ((0 0, 1 0, 1 1, 0 0)", "shape, character 30: expected )")
 }
 
 // The last two arguments of wantRelations are whether a is within b, and whether they intersect.

@@ -17,7 +17,7 @@ func Parse(text string) (*Shape, error) {
 	var s Shape
 	p.shape(&s, 0)
 	if p.skipSpace(); p.err == nil && p.pos < len(p.text) {
-		p.fail("nothing may follow the shape")
+		p.fail("unexpected text after the shape")
 	}
 	if p.err == nil && len(s.parts) == 0 {
 		p.fail("the shape is empty")
@@ -60,7 +60,7 @@ func (p *parser) accept(c byte) bool {
 
 func (p *parser) expect(c byte) {
 	if !p.accept(c) {
-		p.fail("want " + string(rune(c)))
+		p.fail("expected " + string(rune(c)))
 	}
 }
 
@@ -90,7 +90,7 @@ func (p *parser) word() string {
 // announce additional coordinates and are ignored.
 func (p *parser) shape(s *Shape, depth int) {
 	if depth > depthMax {
-		p.fail("too many collections in each other")
+		p.fail("collections are nested too deeply")
 		return
 	}
 	start := p.pos
@@ -130,7 +130,7 @@ func (p *parser) shape(s *Shape, depth int) {
 		add(p.circle())
 	default:
 		p.pos = start
-		p.fail("want a kind of shape, such as POINT or POLYGON")
+		p.fail("expected a shape type, such as POINT or POLYGON")
 	}
 }
 
@@ -143,7 +143,7 @@ func (p *parser) number() float64 {
 	n, err := strconv.ParseFloat(p.text[start:p.pos], 64)
 	if err != nil {
 		p.pos = start
-		p.fail("want a number")
+		p.fail("expected a number")
 	}
 	return n
 }
@@ -160,7 +160,7 @@ func (p *parser) point() Point {
 func (p *parser) lineString() (points []Point) {
 	p.list(func() { points = append(points, p.point()) })
 	if len(points) < 2 {
-		p.fail("a line has two points at least")
+		p.fail("a line must have at least two points")
 	}
 	return points
 }
@@ -170,7 +170,7 @@ func (p *parser) polygon() part {
 	p.list(func() {
 		ring := p.lineString()
 		if p.err == nil && (len(ring) < 4 || !nearlyEqual(ring[0], ring[len(ring)-1])) {
-			p.fail("a polygon ends where it begins, and has three other points at least")
+			p.fail("a polygon must end at its first point and have at least three other points")
 		}
 		rings = append(rings, ring)
 	})
@@ -210,7 +210,7 @@ func (p *parser) circle() part {
 	}
 	radius := p.number()
 	if p.err == nil && radius < 0 {
-		p.fail("a radius is not below 0")
+		p.fail("a radius must not be negative")
 	}
 	p.expect(')')
 	return part{points: []Point{center}, circle: true, radius: radius}

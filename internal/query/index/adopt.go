@@ -37,7 +37,7 @@ func Adopt(o Options) error {
 // errReadCompareExchange rejects a restored index that has read compare-exchange values. The
 // cluster numbers the changes to these values, and the index stores the number of the last change
 // that it has processed. A restored database gets new numbers, so the stored one is meaningless.
-var errReadCompareExchange = errors.New("it has read compare-exchange values of the original")
+var errReadCompareExchange = errors.New("it depends on compare-exchange values of the original database")
 
 func (s *Set) adopt(dir string) error {
 	env, err := storage.Open(s.storageOptions(dir))

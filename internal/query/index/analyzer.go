@@ -30,7 +30,7 @@ func (e *AnalyzerError) Error() string {
 func CheckAnalyzer(name, code string) error {
 	_, err := compileRecipe(name, code)
 	if _, known := text.Find(name); known && err == nil {
-		err = &AnalyzerError{Name: name, Cause: errors.New("every server has one of this name: choose another")}
+		err = &AnalyzerError{Name: name, Cause: errors.New("a built-in analyzer has this name: choose another")}
 	}
 	return err
 }

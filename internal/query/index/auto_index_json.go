@@ -127,7 +127,7 @@ func (f *autoFieldJSON) addIndexing(mode string) {
 func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	var in autoDefinitionJSON
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &DefinitionError{Name: in.Name, Reason: "it is no definition: " + err.Error()}
+		return nil, &DefinitionError{Name: in.Name, Reason: "invalid definition: " + err.Error()}
 	}
 	req := Requirements{Collection: in.Collection}
 	for path, f := range in.MapFields {
@@ -148,7 +148,7 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	setDefault(&a.State, StateNormal)
 	setDefault(&a.LockMode, LockNone)
 	if !strings.HasPrefix(foldName(a.Name), foldName(AutoPrefix)) {
-		return nil, &DefinitionError{Name: in.Name, Reason: "names of automatic indexes begin with " + AutoPrefix}
+		return nil, &DefinitionError{Name: in.Name, Reason: "auto-index names must begin with " + AutoPrefix}
 	}
 	if len(a.Requirements.Fields) == 0 {
 		return nil, &DefinitionError{Name: in.Name, Reason: "it has no field"}
@@ -166,7 +166,7 @@ func (f *autoFieldJSON) fields(name string) (fields []RequiredField, reason stri
 		case s.MethodType == "Wkt" && len(s.MethodArguments) == 1:
 			return []RequiredField{{Kind: WKT, Path: s.MethodArguments[0]}}, ""
 		}
-		return nil, "its place is neither a point nor a text in WKT"
+		return nil, "its spatial method is neither a point nor WKT"
 	}
 	switch f.Aggregation {
 	case "Count":

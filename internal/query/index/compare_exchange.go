@@ -135,12 +135,12 @@ func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadT
 func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
 	case c.exchange == nil: // readsCompareExchange found no mention in the code of the definition
-		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to " +
-			"name cmpxchg, or LoadCompareExchangeValue, in its text")
+		return jsondoc.Value{}, false, errors.New("a definition that reads compare-exchange values must " +
+			"mention cmpxchg or LoadCompareExchangeValue by name")
 	case key == "":
 		return jsondoc.Value{}, false, nil
 	case len(key) > exchangeKeyBytesMax || strings.IndexByte(key, 0) >= 0:
-		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero",
+		return jsondoc.Value{}, false, fmt.Errorf("%.40q is not a valid compare-exchange key: a key has at most %d bytes and no zero bytes",
 			key, exchangeKeyBytesMax)
 	}
 	object, _, found, err := c.exchange.Get(key)
@@ -162,7 +162,7 @@ func getExchangeIndex(tx storage.Tx) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &CorruptError{What: "number of a change of values", Reason: "it has not 8 bytes"}
+		return 0, &CorruptError{What: "compare-exchange change number", Reason: "it is not 8 bytes long"}
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

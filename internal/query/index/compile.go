@@ -34,7 +34,7 @@ func (s *Set) compile(sp spec) (*program, error) {
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
 	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.Values == nil {
-		return &DefinitionError{Name: d.Name, Reason: "there are no compare-exchange values here"}
+		return &DefinitionError{Name: d.Name, Reason: "compare-exchange values are not available here"}
 	}
 	comp, err := s.selectCompiler(d)
 	if err != nil {
@@ -65,7 +65,7 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 			if p.add(m); kind != p.kind {
 				return &DefinitionError{
 					Name: d.Name, Reason: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] +
-						"; an index reads one of them, so make two indexes",
+						"; an index can read only one of them, so create two indexes",
 				}
 			}
 			for _, name := range m.Fields() {
@@ -111,7 +111,7 @@ func (s *Set) selectCompiler(d *Definition) (compiler, error) {
 			reduce: func(text string, p *program) (reduce.Function, error) { return linq.CompileReduce(text, p.fields) },
 		}, nil
 	case s.opts.Scripts == nil:
-		return compiler{}, &DefinitionError{Name: d.Name, Reason: "there is nothing that runs JavaScript"}
+		return compiler{}, &DefinitionError{Name: d.Name, Reason: "no JavaScript engine is configured"}
 	}
 	options := jsmap.Options{}
 	if text, ok := d.Configuration["Indexing.MaxStepsForScript"]; ok {

@@ -108,7 +108,7 @@ func (t Type) Reduces() bool {
 func ParseDefinition(text []byte) (*Definition, error) {
 	d := &Definition{}
 	if err := json.Unmarshal(text, d); err != nil {
-		return nil, &DefinitionError{Name: d.Name, Reason: "it is no definition: " + err.Error()}
+		return nil, &DefinitionError{Name: d.Name, Reason: "invalid definition: " + err.Error()}
 	}
 	d.normalize()
 	return d, d.check()

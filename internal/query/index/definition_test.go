@@ -71,7 +71,7 @@ func TestParseDefinition_RejectsInvalidDefinitions(t *testing.T) {
 			t.Errorf("%s:\ngot  %v\nwant %s", text, err, want)
 		}
 	}
-	wantError(`[]`, "it is no definition")
+	wantError(`[]`, "invalid definition")
 	wantError(`{"Maps":["map()"]}`, "it has no name")
 	wantError(`{"Name":"Auto/X","Maps":["map()"]}`, "reserved for auto-indexes")
 	wantError(`{"Name":"replacementof/X","Maps":["map()"]}`, "reserved for replacement indexes")

@@ -242,6 +242,6 @@ type DryRunTimeoutError struct {
 func (e *DryRunTimeoutError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DryRunTimeoutError) Error() string {
-	return fmt.Sprintf("%s took longer than the %s that a test has: try fewer documents",
+	return fmt.Sprintf("%s exceeded the time limit of %s for a test: try fewer documents",
 		map[Step]string{StepMap: "mapping", StepReduce: "reducing"}[e.Step], e.Limit)
 }

@@ -56,7 +56,7 @@ func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
 	d := parseDefinition(t, `{"Name":"A","OutputReduceToCollection":"Made","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City, Total = 6 / o.N }"],
 		"Reduce":"from r in results group r by r.City into g select new { City = g.Key, Total = g.Sum(x => x.Total) }"}`)
 	db.wantLines(db.dryRunLines(d, index.Sample{Count: 10}),
-		`2 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `o/2 Map line 1, column 89: divided by zero`)
+		`2 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `o/2 Map line 1, column 89: division by zero`)
 	db.wantLines(db.dryRunLines(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
 	db.wantLines(db.dryRunLines(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
 		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`,

@@ -91,7 +91,7 @@ func (e *FaultyError) Unwrap() error { return e.Cause }
 
 func (e *FaultyError) Error() string {
 	if vfs.IsTransient(e.Cause) {
-		return fmt.Sprintf("index %q cannot be used yet, and is tried again: %v", e.Name, e.Cause)
+		return fmt.Sprintf("index %q cannot be used yet and will be retried: %v", e.Name, e.Cause)
 	}
 	return fmt.Sprintf("index %q cannot be used: %v; reset the index to rebuild it", e.Name, e.Cause)
 }

@@ -144,7 +144,7 @@ func (c *mapContext) Attachment(id, name string) (content []byte, found bool, er
 		return nil, false, c.recordError(err)
 	}
 	if a.Length > attachmentBytesMax {
-		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; maps can look at %d at most", name, id,
+		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; a map can read at most %d", name, id,
 			a.Length, attachmentBytesMax)
 	}
 	r, err := c.store.Blobs().Open(c.tx, a.Hash)

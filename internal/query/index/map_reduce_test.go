@@ -278,7 +278,7 @@ func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 	}
 	wantError(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
 	wantError(totalsDefinition("C", "Months", "Year", "Orders"),
-		`Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
+		`Orders, read by "A", which outputs to Days, read by "B", which outputs to Months, read by "C"`)
 	db.put("Years", map[string]string{"y": `{"Year":1}`})
 	wantError(totalsDefinition("C", "Months", "Year", "Years"), "there are documents in Years already")
 }

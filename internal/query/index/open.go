@@ -35,7 +35,7 @@ func (s *Set) storageOptions(dir string) storage.Options {
 
 // errMismatch reports that a directory holds an index that does not match the documents of this
 // database.
-var errMismatch = errors.New("the index is of other documents")
+var errMismatch = errors.New("the index was built from different documents")
 
 // openIndex opens the index in dir with the spec sp, and starts its loop. The caller passes a zero
 // sp for an index that is about to be replaced; its spec is then read from the directory. If the

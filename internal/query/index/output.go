@@ -119,7 +119,7 @@ func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 		return x.removeLeftoverOutput(ctx)
 	}
 	if err := x.set.opts.OutputWriter.WriteOutput(ctx, docs); err != nil {
-		return false, fmt.Errorf("write documents made of groups: %w", err)
+		return false, fmt.Errorf("write reduce output documents: %w", err)
 	}
 	var failures []Failure
 	for i := range docs {
@@ -250,7 +250,7 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 	case d.Reduce == "":
 		return reject("it requires a reduce")
 	case s.opts.OutputWriter == nil:
-		return reject("there is nothing that stores documents")
+		return reject("no document store is configured")
 	}
 	if cycle := s.findDependencyPath(p, d, d.OutputReduceToCollection, nil); cycle != nil {
 		return reject("the index would index its own output: %s", describePath(cycle))
@@ -343,5 +343,5 @@ func describePath(path []dependencyEdge) string {
 	for i, s := range path {
 		parts[i] = fmt.Sprintf("%s, read by %q", s.collection, s.index)
 	}
-	return strings.Join(parts, ", which makes documents of ")
+	return strings.Join(parts, ", which outputs to ")
 }

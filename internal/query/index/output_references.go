@@ -46,12 +46,12 @@ func (d *Definition) parseOutputRefPattern(fields []string) (pattern *outputRefP
 	}
 	pattern = &outputRefPattern{collection: cmp.Or(d.PatternReferencesCollectionName, d.OutputReduceToCollection+"/References")}
 	if foldName(pattern.collection) == foldName(d.OutputReduceToCollection) {
-		return nil, "the documents that list results cannot be in the collection of the results; PatternReferencesCollectionName names another"
+		return nil, "reference documents cannot be in the output collection; set PatternReferencesCollectionName to a different one"
 	}
 	for rest != "" {
 		text, field, found := strings.Cut(rest, "{")
 		if strings.Contains(text, "}") {
-			return nil, "a brace is closed that was not opened"
+			return nil, "unmatched closing brace"
 		}
 		if text != "" {
 			pattern.parts = append(pattern.parts, patternPart{text: text})
@@ -60,16 +60,16 @@ func (d *Definition) parseOutputRefPattern(fields []string) (pattern *outputRefP
 			break
 		}
 		if field, rest, found = strings.Cut(field, "}"); !found || strings.Contains(field, "{") {
-			return nil, "a brace is not closed: fields stand in it as {Day} or {Day:yyyy-MM}"
+			return nil, "a brace is not closed: write fields as {Day} or {Day:yyyy-MM}"
 		}
 		name, layout, _ := strings.Cut(field, ":")
 		if !slices.Contains(fields, name) {
-			return nil, fmt.Sprintf("results have no field %q; there are %s", name, strings.Join(fields, ", "))
+			return nil, fmt.Sprintf("results have no field %q; available fields: %s", name, strings.Join(fields, ", "))
 		}
 		pattern.parts = append(pattern.parts, patternPart{field: name, layout: layout})
 	}
 	if !slices.ContainsFunc(pattern.parts, func(p patternPart) bool { return p.field != "" }) {
-		return nil, "it names no field, so that one document would list all results"
+		return nil, "it contains no field, so a single document would list all results"
 	}
 	return pattern, ""
 }
@@ -84,17 +84,17 @@ func (o *outputRefPattern) documentID(result jsondoc.Doc) (string, error) {
 		}
 		v, ok := result.Root().Field(p.field)
 		if !ok || v.IsNull() {
-			return "", fmt.Errorf("no document lists the result %.200s: it has no %s", result.Text(), p.field)
+			return "", fmt.Errorf("no reference document for the result %.200s: it has no %s", result.Text(), p.field)
 		}
 		text, ok := linq.Format(v, p.layout)
 		if !ok {
-			return "", fmt.Errorf("no document lists the result %.200s: the format %q does not suit its %s",
+			return "", fmt.Errorf("no reference document for the result %.200s: the format %q is not valid for its %s",
 				result.Text(), p.layout, p.field)
 		}
 		id.WriteString(text)
 	}
 	if id.Len() > docstore.IDBytesMax || strings.IndexByte(id.String(), 0) >= 0 {
-		return "", fmt.Errorf("no document lists the result %.200s: %.80q cannot be an id", result.Text(), id.String())
+		return "", fmt.Errorf("no reference document for the result %.200s: %.80q is not a valid ID", result.Text(), id.String())
 	}
 	return id.String(), nil
 }

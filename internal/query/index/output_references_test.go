@@ -137,10 +137,10 @@ func TestOutputReferences_RejectInvalidPatterns(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", pattern, err, want)
 		}
 	}
-	wantError("months/{Dy}", `results have no field "Dy"; there are Day, Total`)
+	wantError("months/{Dy}", `results have no field "Dy"; available fields: Day, Total`)
 	wantError("months/{Day", "a brace is not closed")
-	wantError("months/Day}", "a brace is closed that was not opened")
-	wantError("months", "it names no field")
+	wantError("months/Day}", "unmatched closing brace")
+	wantError("months", "it contains no field")
 }
 
 // A map that loads its own index's output, directly or indirectly, would be remapped forever.

@@ -68,7 +68,7 @@ func appendProgress(dst []byte, p *progress) []byte {
 func decodeProgress(src []byte) (*progress, error) {
 	if len(src) == 0 || src[0] == 0 || src[0] > progressVersion {
 		return nil, &CorruptError{
-			What: "progress", Reason: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion),
+			What: "progress", Reason: fmt.Sprintf("it has version %d, but this program reads up to %d", append(src, 0)[0], progressVersion),
 		}
 	}
 	r := decoder{src: src[1:]}
@@ -85,7 +85,7 @@ func decodeProgress(src []byte) (*progress, error) {
 		p.cursors = append(p.cursors, c)
 	}
 	if r.failed {
-		return nil, &CorruptError{What: "progress", Reason: "it ends early"}
+		return nil, &CorruptError{What: "progress", Reason: "it is truncated"}
 	}
 	return p, nil
 }

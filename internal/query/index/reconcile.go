@@ -76,7 +76,7 @@ func (s *Set) reconcileLocked() error {
 	if !s.opened {
 		found, err := s.openExisting()
 		if err != nil {
-			return fmt.Errorf("look for the indexes of database %q: %w", s.opts.Database, err)
+			return fmt.Errorf("open the indexes of database %q: %w", s.opts.Database, err)
 		}
 		s.opened, indexes = true, found
 	}

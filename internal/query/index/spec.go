@@ -100,7 +100,7 @@ func parseSpec(text []byte) (s spec, err error) {
 	case len(text) > 0 && text[0] == 'a':
 		s.automatic, err = ParseAutoDefinition(text[1:])
 	default:
-		err = &CorruptError{What: "definition", Reason: "it is of no known kind"}
+		err = &CorruptError{What: "definition", Reason: "its kind is unknown"}
 	}
 	return s, err
 }

@@ -48,7 +48,7 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	}
 	if boost, ok := v.Field("$boost"); ok {
 		if a.boost, ok = boost.Float64(); !ok {
-			return errors.New("the factor of boost is not a number")
+			return errors.New("the boost factor is not a number")
 		}
 	}
 	options, ok := v.Field("$options")
@@ -61,7 +61,7 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 		case "indexing":
 			parsed, ok := entry.ParseIndexing(value.Str())
 			if !ok {
-				return errors.New("indexing " + string(value.Raw()) + " is not known: there are Default, Exact, Search, Highlighting, No")
+				return errors.New("indexing " + string(value.Raw()) + " is unknown: use Default, Exact, Search, Highlighting or No")
 			}
 			parsed.Stored, parsed.Positions = parsed.Stored || o.Stored, parsed.Positions || o.Positions
 			o = parsed
@@ -71,7 +71,7 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 		case "termvector":
 			o.Positions = o.Positions || strings.HasPrefix(value.Str(), "WithPositions")
 		default:
-			return errors.New("the option " + name + " is not known: there are indexing, storage, termVector")
+			return errors.New("the option " + name + " is unknown: use indexing, storage or termVector")
 		}
 	}
 	a.options = &o
@@ -98,7 +98,7 @@ func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 		return err
 	}
 	if annots.name == "" {
-		return errors.New("the field _ takes what createField makes")
+		return errors.New("the field _ must be a result of createField")
 	}
 	b.addField(start, entry.Field{Name: annots.name, Value: value, Spatial: annots.spatial, Boost: annots.boost, Options: annots.options})
 	return nil

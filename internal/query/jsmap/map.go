@@ -97,7 +97,7 @@ type entryBuilder struct {
 const internedNamesMax = 1024
 
 // errNotEntries reports that a map returned something other than entries.
-var errNotEntries = errors.New("a map returns an object with fields, or an array of such")
+var errNotEntries = errors.New("a map must return an object with fields, or an array of such objects")
 
 // build returns the entries for the return value of a map, which is JSON text, or empty if the map
 // returned nothing. The entries are valid until b is used again.

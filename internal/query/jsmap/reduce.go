@@ -110,7 +110,7 @@ func (r *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 		return dst, r.reduceProgram.mapError(err)
 	}
 	if len(result.Returned) == 0 || result.Returned[0] != '{' {
-		return dst, &MapError{Msg: "aggregate returns an object with fields"}
+		return dst, &MapError{Msg: "aggregate must return an object with fields"}
 	}
 	return r.appendDocument(dst, result.Returned)
 }

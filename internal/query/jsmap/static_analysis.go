@@ -36,7 +36,7 @@ func findMapCalls(text string) ([]mapCall, error) {
 		calls = append(calls, c)
 	}
 	if len(calls) == 0 {
-		return nil, newCompileError(text, 0, "there is no map in the text",
+		return nil, newCompileError(text, 0, "the definition contains no map",
 			"write map('Collection', document => ({ Name: document.Name }))")
 	}
 	return calls, nil
@@ -72,7 +72,7 @@ func parseMapCall(text string, tokens []javascript.Token, i int) (mapCall, error
 		case "timeSeries":
 			call.source.Kind = entry.TimeSeries
 		default:
-			return call, newCompileError(text, tokens[i-2].Off, "a map begins with map, counters.map or timeSeries.map", "")
+			return call, newCompileError(text, tokens[i-2].Off, "a map must begin with map, counters.map or timeSeries.map", "")
 		}
 	}
 	args := tokens[i+2 : min(closingBracket(tokens, i+1), len(tokens))]
@@ -194,12 +194,12 @@ func (s resultShape) checkSameFields(text string, off int, mapShape resultShape)
 	hint := "maps and reduce must return the same fields: " + strings.Join(mapShape.fields, ", ")
 	for _, name := range mapShape.fields {
 		if !slices.Contains(s.fields, name) {
-			return newCompileError(text, off, "the results lack '"+name+"', which the maps give", hint)
+			return newCompileError(text, off, "the results lack '"+name+"', which the maps return", hint)
 		}
 	}
 	for _, name := range s.fields {
 		if !slices.Contains(mapShape.fields, name) {
-			return newCompileError(text, off, "the results have '"+name+"', which the maps do not give", hint)
+			return newCompileError(text, off, "the results have '"+name+"', which the maps do not return", hint)
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ func (p *analyzerParser) findClass(name string) {
 	}
 	if p.err == nil {
 		p.fail(0, fmt.Sprintf("Could not find type '%s' in given assembly.", name),
-			"the text must have a class with the name of the analyzer")
+			"the source must declare a class with the name of the analyzer")
 	}
 }
 
@@ -69,12 +69,12 @@ func (p *analyzerParser) parseClass(name string) terms.Recipe {
 			a, ok := terms.Find(typ)
 			if !ok {
 				p.fail(off, "there is no analyzer "+typ+" to derive from",
-					"derive from Analyzer, or from one that every server has, such as StandardAnalyzer")
+					"derive from Analyzer, or from a built-in analyzer such as StandardAnalyzer")
 			}
 			p.base = a
 		}
 	}
-	p.expect("{", "only one class can be derived from")
+	p.expect("{", "only one base class is allowed")
 	for p.err == nil && !p.accept("}") {
 		p.parseMember(name)
 	}
@@ -88,7 +88,7 @@ func (p *analyzerParser) parseClass(name string) terms.Recipe {
 		off := p.tokenStream.tok.off
 		result := p.evalBody(p.tokenStream)
 		if result.kind != streamExpr && p.err == nil {
-			p.fail(off, "TokenStream returns no stream of terms", "end it with return new …Filter(…);")
+			p.fail(off, "TokenStream does not return a token stream", "end it with return new …Filter(…);")
 		}
 		return result.recipe
 	}
@@ -154,8 +154,8 @@ func (p *analyzerParser) parseMember(class string) {
 		p.tokenStream = body
 	case "ReusableTokenStream": // ignored: Lucene requires it to produce the same terms as TokenStream
 	default:
-		p.fail(off, "the method "+name+" is not run here",
-			"an analyzer is composed in TokenStream alone, of the filters that the server has")
+		p.fail(off, "the method "+name+" is not supported",
+			"compose the analyzer from built-in filters, in TokenStream only")
 	}
 }
 
@@ -232,7 +232,7 @@ func (p *analyzerParser) evalBody(start parser) (result analyzerValue) {
 
 // parseStatement parses a declaration or an assignment, and stores the variable's value in p.vars.
 func (p *analyzerParser) parseStatement() {
-	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
+	const hint = "TokenStream supports declarations, assignments and return, but no conditions or loops"
 	if p.acceptWord("this") {
 		p.expect(".", hint)
 	}

@@ -198,14 +198,14 @@ func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) an
 	}
 	if tokenizer, ok := luceneTokenizers[typ]; ok {
 		if !slices.ContainsFunc(args, func(v analyzerValue) bool { return v.kind == readerExpr }) {
-			p.fail(off, typ+" is not given the text", "hand the TextReader to it")
+			p.fail(off, typ+" has no input text", "pass the TextReader to it")
 		}
 		return p.addStep(analyzerValue{kind: streamExpr, recipe: terms.Recipe{Tokenizer: tokenizer}}, off, typ, args)
 	}
 	if _, ok := luceneFilters[typ]; ok {
 		i := slices.IndexFunc(args, func(v analyzerValue) bool { return v.kind == streamExpr })
 		if i < 0 {
-			p.fail(off, typ+" is not given a stream of terms", "hand a tokenizer or another filter to it")
+			p.fail(off, typ+" has no input token stream", "pass a tokenizer or another filter to it")
 			return analyzerValue{}
 		}
 		return p.addStep(args[i], off, typ, args)
@@ -216,7 +216,7 @@ func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) an
 	case typ == "TokenStreamComponents" && len(args) > 0:
 		return args[len(args)-1]
 	}
-	p.fail(off, "there is no "+typ+" here", "there are "+strings.Join(luceneClasses(), ", "))
+	p.fail(off, "there is no "+typ+" here", "use one of "+strings.Join(luceneClasses(), ", "))
 	return analyzerValue{}
 }
 
@@ -294,7 +294,7 @@ func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step
 			case v.kind == numberExpr && !v.isBool:
 				n = append(n, v.number)
 			case v.kind == stringExpr && strings.EqualFold(v.text, "BACK"):
-				return nil, "takes pieces from the end, which is not possible here"
+				return nil, "does not support n-grams from the end of a word"
 			}
 		}
 		switch {
@@ -303,7 +303,7 @@ func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step
 		case len(n) == 0 && defaults != nil:
 			return &terms.Step{Name: name, Numbers: defaults}, ""
 		}
-		return nil, "needs the lowest and the highest number of characters"
+		return nil, "needs a minimum and a maximum length"
 	}
 }
 
@@ -315,11 +315,11 @@ func stopFilter(args []analyzerValue) (*terms.Step, string) {
 			continue
 		}
 		if i+1 < len(args) && args[i+1].isBool && args[i+1].number == 1 && !isLowercased(args) {
-			return nil, "cannot ignore letters' case: put a LowerCaseFilter before it"
+			return nil, "cannot ignore case: put a LowerCaseFilter before it"
 		}
 		return &terms.Step{Name: "Stop", Words: v.words}, ""
 	}
-	return nil, "is not given the words to drop"
+	return nil, "needs a list of stop words"
 }
 
 // isLowercased reports whether the stream among the arguments has passed a LowerCase filter.

@@ -99,7 +99,7 @@ func (c *compiler) call(n *callNode) expr {
 		}
 		return e
 	}
-	return c.fail(n.offset(), "this cannot be called", "")
+	return c.fail(n.offset(), "this expression is not callable", "")
 }
 
 // className returns the class name that n denotes. Any name that is not a variable is taken to be a
@@ -142,7 +142,7 @@ func (c *compiler) staticCall(n *callNode, class, name string) expr {
 	if _, ok := lookupConversion(class); ok && name == "Parse" {
 		return c.staticParseCall(n, class)
 	}
-	return c.fail(n.offset(), "'"+qualified+"' is not known", "only what is built in can be called: "+suggestClass(class))
+	return c.fail(n.offset(), "'"+qualified+"' is not known", "only built-in functions can be called: "+suggestClass(class))
 }
 
 // suggestClass returns a hint that lists the supported functions of class.
@@ -176,7 +176,7 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 			signature = signature[1:]
 		}
 		if signature == "" {
-			return c.fail(a.offset(), name+" takes no more parameters", "")
+			return c.fail(a.offset(), name+" has too many arguments", "")
 		}
 		switch signature[0] {
 		case 'f', 'F':
@@ -189,7 +189,7 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 		}
 	}
 	if strings.ContainsAny(signature, "vf") {
-		return c.fail(n.offset(), name+" needs more parameters", "")
+		return c.fail(n.offset(), name+" needs more arguments", "")
 	}
 	off, impl := n.offset(), f.impl
 	return expr{eval: func(r *run) value {

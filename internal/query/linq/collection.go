@@ -30,7 +30,7 @@ func getRange(c call) value {
 	items := c.items()
 	start, n := c.number(1).int(), c.number(2).int()
 	if size := int64(len(items)); start < 0 || n < 0 || start > size || n > size-start {
-		return c.fail(c.off, "the list has no %d items from %d on", n, start)
+		return c.fail(c.off, "a range of %d items at index %d is outside the list", n, start)
 	}
 	return listValue(items[start : start+n])
 }

@@ -106,11 +106,11 @@ func (c *compiler) expr(n node) expr {
 	case *queryNode:
 		return c.subquery(n)
 	case *lambdaNode:
-		return c.fail(n.offset(), "a function cannot stand here", "")
+		return c.fail(n.offset(), "a function is not allowed here", "")
 	case *fieldNode:
-		return c.fail(n.offset(), "there is no parameter '"+n.name+"'", "leave the name out")
+		return c.fail(n.offset(), "there is no parameter '"+n.name+"'", "omit the name")
 	}
-	return c.fail(n.offset(), "this cannot stand here", "")
+	return c.fail(n.offset(), "this expression is not allowed here", "")
 }
 
 func (c *compiler) object(n *objectNode) expr {
@@ -185,7 +185,7 @@ func (c *compiler) switchExpr(n *switchNode) expr {
 				return a.result(r)
 			}
 		}
-		return r.fail(n.offset(), "no case of the switch holds for this value")
+		return r.fail(n.offset(), "no switch case matches this value")
 	}}
 }
 

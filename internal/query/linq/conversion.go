@@ -151,7 +151,7 @@ func (c *compiler) tryConvert(n *callNode, e expr) expr {
 // staticParseCall compiles int.Parse and similar calls.
 func (c *compiler) staticParseCall(n *callNode, class string) expr {
 	if len(n.args) == 0 {
-		return c.fail(n.offset(), class+".Parse needs a text", "")
+		return c.fail(n.offset(), class+".Parse needs a string", "")
 	}
 	return c.convert(n.offset(), class, c.expr(n.args[0]))
 }

@@ -183,7 +183,7 @@ func (c call) fromUnix(unit int64) value {
 func daysInMonth(c call) value {
 	year, month := c.number(0).int(), c.number(1).int()
 	if year < 1 || year > 9999 || month < 1 || month > 12 {
-		return c.fail(c.off, "there is no such month")
+		return c.fail(c.off, "invalid month")
 	}
 	return intValue(int64(monthLength(int(year), int(month))))
 }

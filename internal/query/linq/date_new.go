@@ -29,7 +29,7 @@ func (c *compiler) newValue(n *newNode) expr {
 	constructor, ok := constructors[n.typ]
 	if !ok || !slices.Contains(constructor.args, len(evals)) {
 		return c.fail(off, "'new "+n.typ+"' with these parameters is not supported",
-			"there are new DateTime(year, month, day), and new TimeSpan(days, hours, minutes, seconds)")
+			"use new DateTime(year, month, day) or new TimeSpan(days, hours, minutes, seconds)")
 	}
 	return expr{eval: func(r *run) value {
 		args := make([]value, len(evals))
@@ -40,7 +40,7 @@ func (c *compiler) newValue(n *newNode) expr {
 		}
 		v, ok := constructor.make(args)
 		if !ok {
-			return r.fail(off, "there is no such date or time")
+			return r.fail(off, "invalid date or time")
 		}
 		return v
 	}}

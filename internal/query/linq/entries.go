@@ -175,7 +175,7 @@ func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField
 			continue
 		}
 		if f.parts == nil || f.parts.field == nil || f.parts.field.name == "" {
-			r.fail(0, "the field _ takes what CreateField makes, found %s", f.kind)
+			r.fail(0, "the field _ must be a result of CreateField, found %s", f.kind)
 			return entryFields
 		}
 		byName[f.parts.field.name] = append(byName[f.parts.field.name], f)

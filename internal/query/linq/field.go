@@ -65,7 +65,7 @@ func createSpatialField(c call) value {
 		lat, long := c.this(), c.arg(1)
 		for i, n := range []value{lat, long} {
 			if _, ok := toNumber(n); !ok {
-				return c.fail(c.off, "a place needs numbers, found %s", c.arg(i).kind)
+				return c.fail(c.off, "coordinates must be numbers, found %s", c.arg(i).kind)
 			}
 		}
 		lat, _ = toNumber(lat)
@@ -113,7 +113,7 @@ func (c call) setIndexing(o *entry.Options, v value) {
 	}
 	parsed, ok := entry.ParseIndexing(name)
 	if !ok {
-		c.fail(c.off, "indexing %.20q is not known: there are Default, Exact, Search, Highlighting, No", name)
+		c.fail(c.off, "indexing %.20q is unknown: use Default, Exact, Search, Highlighting or No", name)
 	}
 	o.Indexing, o.Stored, o.Positions = parsed.Indexing, o.Stored || parsed.Stored, o.Positions || parsed.Positions
 }
@@ -131,7 +131,7 @@ func (c call) readOptions(o *entry.Options, v value) {
 		case "termvector":
 			o.Positions = o.Positions || strings.HasPrefix(pair[1].text, "WithPositions")
 		default:
-			c.fail(c.off, "the option %.20q is not known: there are Storage, Indexing, TermVector", pair[0].text)
+			c.fail(c.off, "the option %.20q is unknown: use Storage, Indexing or TermVector", pair[0].text)
 		}
 	}
 }

@@ -172,7 +172,7 @@ func recurse(c call) value {
 			return
 		}
 		if depth > jsondoc.DepthMax {
-			c.fail(c.off, "this goes deeper than %d", jsondoc.DepthMax)
+			c.fail(c.off, "recursion is deeper than %d levels", jsondoc.DepthMax)
 			return
 		}
 		if v.kind == list {

@@ -176,7 +176,7 @@ func (l *lexer) scanPunctuator() string {
 // or a description if r is a control character.
 func quoteRune(r rune) string {
 	if r < ' ' || r == 0x7f {
-		return "that cannot be seen"
+		return "(unprintable)"
 	}
 	return "'" + string(r) + "'"
 }

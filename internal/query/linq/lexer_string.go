@@ -22,13 +22,13 @@ func (l *lexer) scanString(quote byte) string {
 	l.off++
 	end := l.findClosingQuote(quote)
 	if end < 0 {
-		l.fail(start, "this text is not closed", "close it with "+string(quote)+" in the same line")
+		l.fail(start, "unterminated string", "close it with "+string(quote)+" on the same line")
 		return ""
 	}
 	raw := l.text[l.off:end]
 	s, badOffset := unescape(raw)
 	if badOffset >= 0 {
-		l.fail(l.off+badOffset, "this escape is not known", `known are \n \r \t \0 \\ \" \' \uXXXX`)
+		l.fail(l.off+badOffset, "unknown escape sequence", `the escapes are \n \r \t \0 \\ \" \' \uXXXX`)
 		return ""
 	}
 	l.off = end + 1
@@ -70,7 +70,7 @@ func (l *lexer) scanPrefixedString(t *token) bool {
 		end = l.findClosingVerbatimQuote()
 	}
 	if end < 0 {
-		l.fail(start, "this text is not closed", `close it with "`)
+		l.fail(start, "unterminated string", `close it with "`)
 		return true
 	}
 	t.text = l.text[l.off:end]

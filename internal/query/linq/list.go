@@ -276,7 +276,7 @@ func toDictionary(c call) value {
 	for _, p := range c.keyedItems() {
 		name := formatOrEmpty(p.key, "")
 		if seen[name] {
-			return c.fail(c.off, "the key %.40q is there twice", name)
+			return c.fail(c.off, "duplicate key %.40q", name)
 		}
 		seen[name] = true
 		o.names, o.items = append(o.names, name), append(o.items, p.item)

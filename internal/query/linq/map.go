@@ -54,7 +54,7 @@ func Compile(text string) (*Map, error) {
 		if f.name != "_" {
 			m.fieldNames = append(m.fieldNames, f.name)
 		} else if !m.dynamic {
-			c.fail(clauses[len(clauses)-1].offset(), "the field _ takes what CreateField makes", "write _ = CreateField(name, value)")
+			c.fail(clauses[len(clauses)-1].offset(), "the field _ must be a result of CreateField", "write _ = CreateField(name, value)")
 			return nil, c.err
 		}
 	}
@@ -88,7 +88,7 @@ func (m *Map) PerSource() []entry.Map {
 func (c *compiler) planClauses(clauses []clause) *planner {
 	last := len(clauses) - 1
 	if last == 0 || clauses[last].kind != selectClause {
-		c.fail(clauses[last].offset(), "the definition ends without a select", "it ends in select new { … }, or .Select(x => new { … })")
+		c.fail(clauses[last].offset(), "the definition ends without a select", "end it with select new { … } or .Select(x => new { … })")
 		return c.newPlanner()
 	}
 	p := c.newPlanner()

@@ -111,7 +111,7 @@ func round(c call) value {
 		places = c.number(i).int()
 	}
 	if places < 0 || places > dec.ScaleMax {
-		return c.fail(c.off, "numbers are rounded to 0 to %d digits", dec.ScaleMax)
+		return c.fail(c.off, "the number of digits to round to must be between 0 and %d", dec.ScaleMax)
 	}
 	return c.applyNumeric(func(v value) value { return roundToPlaces(v, int(places), mode) })
 }

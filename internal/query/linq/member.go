@@ -188,7 +188,7 @@ func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 }
 
 func (c *compiler) failUnknownName(n *nameNode) expr {
-	return c.fail(n.offset(), "the name '"+n.name+"' is not known here", "known are "+listNames(c.scope))
+	return c.fail(n.offset(), "the name '"+n.name+"' is not known here", "in scope: "+listNames(c.scope))
 }
 
 // listNames lists the names of bindings for an error message.

@@ -30,7 +30,7 @@ func (c *compiler) unary(n *unaryNode) expr {
 		case isSpan:
 			return value{kind: timeSpan, num: -s.num}
 		case !x.isNumber():
-			return r.fail(off, "%s has no negative", x.kind)
+			return r.fail(off, "cannot negate %s", x.kind)
 		}
 		return negate(x)
 	}}
@@ -84,7 +84,7 @@ func (r *run) bitwiseOp(off int, op string, a, b value) value {
 		// Flags such as StringSplitOptions are strings, and are combined into a list.
 		return listValue([]value{a, b})
 	case a.isNumber() && (a.kind != decimal || a.scale != 0) || b.isNumber() && (b.kind != decimal || b.scale != 0):
-		return r.fail(off, "only integers have bits")
+		return r.fail(off, "bitwise operators require integers")
 	}
 	return r.calculate(off, a, b, func(a, b value) value { return intValue(bitwise(op, a.num, b.num)) })
 }
@@ -107,7 +107,7 @@ func (r *run) calculate(off int, a, b value, fn func(a, b value) value) value {
 	case b.isNull():
 		return bareNull(b)
 	case !a.isNumber() || !b.isNumber():
-		return r.fail(off, "cannot calculate with %s and %s", a.kind, b.kind)
+		return r.fail(off, "cannot do arithmetic on %s and %s", a.kind, b.kind)
 	}
 	return r.checkFinite(off, fn(a, b))
 }
@@ -130,7 +130,7 @@ func (r *run) checkFinite(off int, v value) value {
 // because it indicates a mistake in the definition that the user should see.
 func (r *run) checkedDivide(off int, a, b value, fn func(a, b value) value) value {
 	if b.isNull() || b.isNumber() && b.float() == 0 {
-		return r.fail(off, "divided by zero")
+		return r.fail(off, "division by zero")
 	}
 	return r.calculate(off, a, b, fn)
 }

@@ -41,7 +41,7 @@ func parse(text string) (node, error) {
 func trailingTokenHint(t token) string {
 	switch {
 	case t.is(")") || t.is("}") || t.is("]"):
-		return "a bracket is closed that was not opened"
+		return "unmatched closing bracket"
 	case t.is("="):
 		return "values are compared with =="
 	case t.isWord("join"):
@@ -106,7 +106,7 @@ func (p *parser) peek() token {
 func (p *parser) enter() (leave func()) {
 	p.depth++
 	if p.depth > DepthMax {
-		p.fail(p.tok.off, fmt.Sprintf("expressions nest deeper than %d", DepthMax), "name parts of it with let")
+		p.fail(p.tok.off, fmt.Sprintf("expressions are nested more than %d levels deep", DepthMax), "split it up with let")
 		p.tok = token{off: len(p.text)}
 	}
 	return func() { p.depth-- }
@@ -118,7 +118,7 @@ func (p *parser) checkChain(n int) bool {
 	if n < ChainMax {
 		return p.err == nil
 	}
-	p.fail(p.tok.off, fmt.Sprintf("a chain of more than %d links", ChainMax), "name parts of it with let")
+	p.fail(p.tok.off, fmt.Sprintf("more than %d chained operations", ChainMax), "split it up with let")
 	p.tok = token{off: len(p.text)}
 	return false
 }
@@ -144,7 +144,7 @@ func (p *parser) conditional() node {
 	n := &conditionalNode{pos: pos(p.tok.off), test: test}
 	p.advance()
 	n.ifTrue = p.expr()
-	p.expect(":", "a choice is written test ? one : other")
+	p.expect(":", "a conditional is written test ? a : b")
 	n.ifFalse = p.expr()
 	return n
 }

@@ -143,7 +143,7 @@ func (p *parser) newValue(off pos) node {
 		return &arrayNode{pos: off}
 	case strings.Contains(typ, "Dictionary<"):
 		if p.accept("(") {
-			p.expect(")", "dictionaries are made of items with ToDictionary")
+			p.expect(")", "use ToDictionary to build a dictionary from items")
 		}
 		return p.dictionary(off)
 	case array || strings.Contains(typ, "<"):
@@ -180,7 +180,7 @@ func (p *parser) collection(off pos, typ string) node {
 // dictionary parses an initializer such as { { "a", 1 }, ["b"] = 2 }.
 func (p *parser) dictionary(off pos) node {
 	n := &objectNode{pos: off}
-	p.expect("{", "entries of a dictionary stand in braces")
+	p.expect("{", "put dictionary entries in braces")
 	for p.err == nil && !p.accept("}") {
 		closing := "]"
 		if p.accept("{") {
@@ -190,7 +190,7 @@ func (p *parser) dictionary(off pos) node {
 		}
 		f := fieldNode{pos: pos(p.tok.off), name: p.tok.text}
 		if p.tok.kind != tokenString {
-			p.unexpected("a text", "dictionaries with keys that are calculated are made with ToDictionary")
+			p.unexpected("a string", "use ToDictionary for a dictionary with computed keys")
 		}
 		p.advance()
 		if closing == "}" {
@@ -212,7 +212,7 @@ func (p *parser) dictionary(off pos) node {
 
 func (p *parser) array(off pos) node {
 	n := &arrayNode{pos: off}
-	p.expect("{", "items of an array stand in braces: new[] { a, b }")
+	p.expect("{", "put array items in braces: new[] { a, b }")
 	for p.err == nil && !p.accept("}") {
 		n.items = append(n.items, p.expr())
 		if !p.tok.is("}") {
@@ -229,12 +229,12 @@ func (p *parser) object(off pos) node {
 		f := p.field()
 		for _, other := range n.fields {
 			if other.name == f.name && p.err == nil {
-				p.fail(int(f.pos), "the field '"+f.name+"' is there twice", "give one of them another name: Name = …")
+				p.fail(int(f.pos), "the field '"+f.name+"' is defined twice", "give one of them another name: Name = …")
 			}
 		}
 		n.fields = append(n.fields, f)
 		if !p.tok.is("}") {
-			p.expect(",", "fields are divided by commas")
+			p.expect(",", "separate fields with commas")
 		}
 	}
 	return n
@@ -316,7 +316,7 @@ func (p *parser) placeholder(off, end int, part *partNode) int {
 		sub.advance()
 	}
 	if !sub.tok.is("}") {
-		sub.unexpected("'}'", "values in texts are written {value} or {value:format}")
+		sub.unexpected("'}'", "interpolated values are written {value} or {value:format}")
 	}
 	if sub.err != nil {
 		p.fail(sub.err.Off, sub.err.Msg, sub.err.Hint)

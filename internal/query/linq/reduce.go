@@ -49,11 +49,11 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 	last := len(clauses) - 1
 	switch names, ok := sourceNames(clauses[0].value); {
 	case !ok || len(names) != 1 || names[0] != "results":
-		c.fail(clauses[0].value.offset(), "a reduce goes through results",
-			"it begins with from r in results group r by …, or results.GroupBy(…)")
+		c.fail(clauses[0].value.offset(), "a reduce must iterate over results",
+			"begin it with from r in results group r by …, or results.GroupBy(…)")
 	case groupIndex < 0 || clauses[last].kind != selectClause:
 		c.fail(clauses[last].offset(), "a reduce needs group and select",
-			"it is written from r in results group r by r.Key into g select new { … }")
+			"write from r in results group r by r.Key into g select new { … }")
 	default:
 		red.compile(c, clauses, groupIndex)
 		red.checkFields(c, clauses, mapFields)
@@ -91,7 +91,7 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	p.base = 0
 	last := len(clauses) - 1
 	for _, cl := range clauses[groupIndex+1 : last] {
-		red.compileClause(p, cl, "a reduce makes one row of each group")
+		red.compileClause(p, cl, "a reduce must return one result per group")
 	}
 	red.after = p.first
 	var boost eval
@@ -113,7 +113,7 @@ func (red *Reduce) compileClause(p *planner, c clause, hint string) {
 	case orderClause:
 		p.expr(c.value)
 	default:
-		p.fail(c.offset(), "this cannot stand in a reduce", hint)
+		p.fail(c.offset(), "this is not allowed in a reduce", hint)
 	}
 }
 
@@ -149,13 +149,13 @@ func (red *Reduce) checkFields(c *compiler, clauses []clause, mapFields []string
 	}
 	for _, name := range mapFields {
 		if !slices.Contains(red.fieldNames, name) {
-			c.fail(end, "the results lack '"+name+"', which the maps give",
+			c.fail(end, "the results lack '"+name+"', which the maps return",
 				"maps and reduce must return the same fields: "+strings.Join(mapFields, ", "))
 		}
 	}
 	for _, name := range red.fieldNames {
 		if !slices.Contains(mapFields, name) {
-			c.fail(end, "the results have '"+name+"', which the maps do not give",
+			c.fail(end, "the results have '"+name+"', which the maps do not return",
 				"maps and reduce must return the same fields: "+strings.Join(mapFields, ", "))
 		}
 	}

@@ -53,7 +53,7 @@ func (r *run) fail(off int, format string, args ...any) value {
 func (r *run) step(off int) bool {
 	r.steps++
 	if r.steps > StepsMax {
-		r.fail(off, "the document makes the map go through more than %d items", StepsMax)
+		r.fail(off, "the map iterates over more than %d items for this document", StepsMax)
 	}
 	if r.steps&1023 == 0 && r.err == nil {
 		r.err = context.Cause(r.ctx)
@@ -73,7 +73,7 @@ func (r *run) newString(off int, s string) value {
 func (r *run) reserve(off, n int) bool {
 	r.stringBytes += n
 	if r.stringBytes > StringAllocBytesMax || n > StringAllocBytesMax {
-		r.fail(off, "the document makes texts of more than %d bytes", StringAllocBytesMax)
+		r.fail(off, "the strings built for this document exceed %d bytes", StringAllocBytesMax)
 	}
 	return r.err == nil
 }

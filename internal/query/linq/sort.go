@@ -29,7 +29,7 @@ func (c *compiler) orderingCall(n *callNode, m *memberNode) expr {
 		}
 		off, name := n.offset(), m.name
 		if n, m = c.methodCall(m.target); n == nil || orderings[m.name].sign == 0 {
-			return c.fail(off, name+" does not follow a sorting", "write OrderBy(…)."+name+"(…)")
+			return c.fail(off, name+" must follow OrderBy", "write OrderBy(…)."+name+"(…)")
 		}
 	}
 	slices.Reverse(keys)

@@ -17,7 +17,7 @@ func (c *compiler) sources(n node) []entry.Source {
 		return []entry.Source{c.source(n)}
 	}
 	if docs, ok := sourceNames(m.target); !ok || len(docs) != 1 || !strings.EqualFold(docs[0], "docs") {
-		c.fail(m.offset(), "WhereEntityIs chooses from all documents", `write docs.WhereEntityIs("Cats", "Dogs")`)
+		c.fail(m.offset(), "WhereEntityIs must be called directly on docs", `write docs.WhereEntityIs("Cats", "Dogs")`)
 	}
 	var sources []entry.Source
 	for _, name := range c.collections(call.args) {
@@ -45,7 +45,7 @@ func (c *compiler) collections(args []node) []string {
 				continue
 			}
 		}
-		c.fail(a.offset(), "expected the name of a collection", `names of collections are written "Cats"`)
+		c.fail(a.offset(), "expected the name of a collection", `put collection names in quotes: "Cats"`)
 	}
 	return names
 }
@@ -55,8 +55,8 @@ func (c *compiler) collections(args []node) []string {
 func (c *compiler) source(n node) entry.Source {
 	names, ok := sourceNames(n)
 	if !ok {
-		c.fail(n.offset(), "a map cannot begin with this",
-			"it begins with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
+		c.fail(n.offset(), "invalid source for a map",
+			"begin it with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
 		return entry.Source{}
 	}
 	s, partsMax := entry.Source{}, 2
@@ -67,12 +67,12 @@ func (c *compiler) source(n node) entry.Source {
 	case "timeseries":
 		s.Kind, partsMax = entry.TimeSeries, 3
 	case "results":
-		c.fail(n.offset(), "results are what a reduce goes through", "a map goes through docs")
+		c.fail(n.offset(), "only a reduce can iterate over results", "a map iterates over docs")
 	default:
 		names = append([]string{"docs"}, names...)
 	}
 	if len(names) > partsMax {
-		c.fail(n.offset(), "there is no '"+strings.Join(names, ".")+"'", "")
+		c.fail(n.offset(), "unknown source '"+strings.Join(names, ".")+"'", "")
 		return s
 	}
 	if len(names) > 1 {

@@ -46,5 +46,5 @@ func TestCompile_RejectsInvalidWhereEntityIs(t *testing.T) {
 	}
 	wantError(`from a in docs.WhereEntityIs() select new { a.Name }`, "line 1, column 15: WhereEntityIs needs the names of collections")
 	wantError(`from a in docs.WhereEntityIs(Cats) select new { a.Name }`, "line 1, column 30: expected the name of a collection")
-	wantError(`from a in docs.Cats.WhereEntityIs("Dogs") select new { a.Name }`, "column 20: WhereEntityIs chooses from all documents")
+	wantError(`from a in docs.Cats.WhereEntityIs("Dogs") select new { a.Name }`, "column 20: WhereEntityIs must be called directly on docs")
 }

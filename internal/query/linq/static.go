@@ -40,8 +40,8 @@ var statics = withClasses(map[string]builtin{
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
-	"Convert.ToString":   {"vV", func(c call) value { return c.convert(toText, "text") }},
-	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "truth value") }},
+	"Convert.ToString":   {"vV", func(c call) value { return c.convert(toText, "string") }},
+	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "boolean") }},
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
 

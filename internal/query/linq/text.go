@@ -112,7 +112,7 @@ func substring(c call) value {
 		end = start + c.number(2).int()
 	}
 	if start < 0 || start > size || end < start || end > size {
-		return c.fail(c.off, "the text %.40q has no letters %d to %d", s, start, end)
+		return c.fail(c.off, "the string %.40q has no characters at positions %d to %d", s, start, end)
 	}
 	return c.stringResult(s[utf16Offset(s, int(start)):utf16Offset(s, int(end))])
 }
@@ -160,7 +160,7 @@ func split(c call) value {
 		}
 	}
 	if len(separators) > separatorsMax {
-		return c.fail(c.off, "Split takes %d texts to cut at, not %d", separatorsMax, len(separators))
+		return c.fail(c.off, "Split takes at most %d separators, not %d", separatorsMax, len(separators))
 	}
 	all := []value{}
 	for rest, more := c.textArg(0), limit > 0; more && c.step(c.off); {
@@ -237,7 +237,7 @@ func (c call) findIndex(find func(s, part string) int) value {
 			s, part = strings.ToLower(s), strings.ToLower(part)
 		case v.isNumber():
 			if skipped = int(v.int()); skipped < 0 || skipped > utf16Len(s) {
-				return c.fail(c.off, "the text %.40q has no letter %d", s, skipped)
+				return c.fail(c.off, "the string %.40q has no character at position %d", s, skipped)
 			}
 		}
 	}

@@ -56,7 +56,7 @@ func (c call) charOffset(s string, i int) (int, bool) {
 	}
 	n := c.number(i).int()
 	if n < 0 || n > int64(utf16Len(s)) {
-		c.fail(c.off, "the text %.40q has no letter %d", s, n)
+		c.fail(c.off, "the string %.40q has no character at position %d", s, n)
 		return 0, false
 	}
 	return utf16Offset(s, int(n)), true
@@ -66,7 +66,7 @@ func (c call) charOffset(s string, i int) (int, bool) {
 func lastIndex(c call) value {
 	if c.this().kind != list {
 		if c.arg(2).isNumber() {
-			return c.fail(c.off, "LastIndexOf takes no place to begin at")
+			return c.fail(c.off, "LastIndexOf does not support a start index")
 		}
 		return c.findIndex(strings.LastIndex)
 	}

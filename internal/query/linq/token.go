@@ -40,7 +40,7 @@ func (t token) describe() string {
 	case tokenEnd:
 		return "the end of the text"
 	case tokenString, tokenInterpolated:
-		return "the text " + strconv.Quote(text)
+		return "the string " + strconv.Quote(text)
 	default:
 		return "'" + text + "'"
 	}

@@ -29,7 +29,7 @@ const (
 
 func (k kind) String() string {
 	return [...]string{
-		"nothing", "null", "a truth value", "a number", "a number", "a number", "a text", "a date", "a date", "a time",
+		"nothing", "null", "a boolean", "a number", "a number", "a number", "a string", "a date", "a date", "a time",
 		"a time span", "a list", "an object",
 	}[k]
 }

@@ -114,7 +114,7 @@ func (c call) instantArg(i int, fallback timeseries.Instant) (timeseries.Instant
 	}
 	at, err := timestamp.ParseDate(v.Str())
 	if err != nil {
-		return 0, &ArgumentError{c.name, fmt.Sprintf("%.60s is no date", v.Raw())}
+		return 0, &ArgumentError{c.name, fmt.Sprintf("%.60s is not a valid date", v.Raw())}
 	}
 	return timeseries.InstantOf(at), nil
 }
@@ -124,7 +124,7 @@ func (c call) instantArg(i int, fallback timeseries.Instant) (timeseries.Instant
 func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	for _, w := range h.plan.writes {
 		if w.Series != nil && equalID(w.ID, id) && timeseries.FoldName(w.Series.Name) == timeseries.FoldName(name) {
-			return script.Value{}, &ArgumentError{c.name, "read a series before you change it: changes are made when the script has ended"}
+			return script.Value{}, &ArgumentError{c.name, "read a series before you change it: changes are applied after the script ends"}
 		}
 	}
 	from, to, err := c.rangeArgs()
@@ -169,7 +169,7 @@ func SeriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to
 			return nil, err
 		}
 		if len(rows) == seriesEntriesMax {
-			return nil, &ArgumentError{"timeseries.get", fmt.Sprintf("more than %d entries: ask for a shorter time", seriesEntriesMax)}
+			return nil, &ArgumentError{"timeseries.get", fmt.Sprintf("more than %d entries: use a shorter time range", seriesEntriesMax)}
 		}
 		if len(e.Values) > 0 {
 			rows = append(rows, row{Timestamp: e.At.String(), Value: e.Values[0], Values: append([]float64(nil), e.Values...), Tag: e.Tag})
@@ -177,7 +177,7 @@ func SeriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to
 	}
 	text, err := json.Marshal(rows)
 	if _, notFinite := errors.AsType[*json.UnsupportedValueError](err); notFinite {
-		return nil, &ArgumentError{"timeseries.get", fmt.Sprintf("the series has %v, which JSON has not", math.NaN())}
+		return nil, &ArgumentError{"timeseries.get", fmt.Sprintf("the series contains %v, which JSON cannot represent", math.NaN())}
 	}
 	return text, err
 }

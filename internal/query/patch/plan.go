@@ -212,7 +212,7 @@ func (r *Runner) compile(source string) (*script.Program, error) {
 	return r.Engine.Compile(source, script.PatchBody)
 }
 
-var errNoEngine = errors.New("this database was opened without an engine for scripts")
+var errNoEngine = errors.New("this database was opened without a script engine")
 
 func convertAction(a script.Action) Action {
 	out := Action{Name: a.Name, Args: make([]jsondoc.Doc, len(a.Args))}

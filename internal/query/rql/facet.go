@@ -50,7 +50,7 @@ func (p *parser) facetArg(f *Facet) {
 // one.
 func (p *parser) checkFacetForm(pos Pos, allowed bool) {
 	if !allowed {
-		p.fail(pos, "a facet is over one field, over ranges of one field, or over a set-up document",
+		p.fail(pos, "a facet takes one field, ranges of one field, or a setup document",
 			"write several facets: select facet(A), facet(B)")
 	}
 }
@@ -75,7 +75,7 @@ func (p *parser) facetBound(pos Pos, left Value) Condition {
 	switch c.(type) {
 	case nil, *Compare, *Between:
 	default:
-		p.fail(pos, "a range is made of comparisons and between", "")
+		p.fail(pos, "a range must consist of comparisons or between", "")
 	}
 	return c
 }

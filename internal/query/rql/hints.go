@@ -17,7 +17,7 @@ var (
 	afterFieldHints = hintTable{
 		{"like", "write startsWith(Name, 'a'), endsWith(Name, 'z'), regex(Name, '^a.*z$') or search(Name, 'word')"},
 		{"is", "compare null like any other value: Name = null, Name != null"},
-		{"contains", "arrays are compared item by item: Tags = 'red'; search(Name, 'word') finds words in a text"},
+		{"contains", "arrays are compared item by item: Tags = 'red'; search(Name, 'word') finds words in a string"},
 		{"not", "put not before the condition: not Name in ('a', 'b')"},
 		{"exists", "put the field in parentheses: exists(Name)"},
 	}
@@ -25,7 +25,7 @@ var (
 	afterClauseHints = hintTable{
 		{"having", "use where to filter groups: group by Company where count() > 5"},
 		{"join left inner", "RQL has no joins: use load o.Company as c, or include o.Company"},
-		{"skip take", "write limit 20, 10 to leave out 20 and take 10"},
+		{"skip take", "write limit 20, 10 to skip 20 and take 10"},
 	}
 	// conditionFunctionHints applies to an unknown function in a condition. Its first entry reuses
 	// the hint for the keyword "contains".
@@ -35,7 +35,7 @@ var (
 	}
 	// selectFunctionHints applies to an unknown function in the select clause.
 	selectFunctionHints = hintTable{
-		{"min max avg average", "groups have count() and sum(field); write an index with a reduce for other figures"},
+		{"min max avg average", "groups have count() and sum(field); use a map-reduce index for other aggregates"},
 	}
 )
 

@@ -133,7 +133,7 @@ func (p *parser) seriesArg() Value {
 	case nil, *StringLit, *Path, *Param, *NullLit:
 		return v
 	}
-	p.fail(pos, "expected the name of a time series or an end of its range", "write timeseries('HeartRate', null, null)")
+	p.fail(pos, "expected a time series name or a range bound", "write timeseries('HeartRate', null, null)")
 	return nil
 }
 

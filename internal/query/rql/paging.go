@@ -22,7 +22,7 @@ func (p *parser) paging(c clauseKind, pos Pos, q *Query) {
 
 func (p *parser) setOffset(pos Pos, v Value, l *Limit) {
 	if l.Offset != nil {
-		p.fail(pos, "a second offset; the first is at "+l.Offset.Position().LineColumn(),
+		p.fail(pos, "duplicate offset; the first is at "+l.Offset.Position().LineColumn(),
 			"write limit offset, size or limit size offset offset")
 		return
 	}

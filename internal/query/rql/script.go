@@ -68,6 +68,6 @@ func invalidTokenMessage(t javascript.Token, bracket javascript.Bracket) string 
 	case javascript.Regexp:
 		return "this regular expression is not closed on its line"
 	default:
-		return "'" + t.Text + "' does not close the bracket that is open; expected '" + string(rune(bracket.Close)) + "'"
+		return "'" + t.Text + "' does not match the open bracket; expected '" + string(rune(bracket.Close)) + "'"
 	}
 }

@@ -66,7 +66,7 @@ func (p *parser) quotedSpatialField() Value {
 	inner.next()
 	call, ok := inner.value(fieldOperand, &spatialFieldFunctions).(*Call)
 	if inner.err != nil || !ok || inner.tok.kind != tokenEnd {
-		p.fail(pos, "this text is not a spatial field", "write spatial.point(lat, lng) or spatial.wkt(field)")
+		p.fail(pos, "this string is not a spatial field", "write spatial.point(lat, lng) or spatial.wkt(field)")
 		return nil
 	}
 	call.Pos = pos

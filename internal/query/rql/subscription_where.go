@@ -172,7 +172,7 @@ func readExpression(text string, isTerminator func(javascript.Token) bool) expre
 			}
 			return expr
 		case t.Invalid && !inBrackets && t.Kind == javascript.Punctuator:
-			expr.fail(t.Off, "'"+t.Text+"' closes no bracket", "")
+			expr.fail(t.Off, "'"+t.Text+"' has no matching opening bracket", "")
 		case t.Invalid:
 			expr.fail(t.Off, invalidTokenMessage(t, bracket), "")
 		case t.Kind == javascript.End:

@@ -27,7 +27,7 @@ func (p *parser) timeSeries() *TimeSeries {
 			return t
 		}
 		if seen[i] {
-			p.fail(p.tok.pos, fmt.Sprintf("a second '%s' in a time series", seriesClauses[i]), "use each clause only once")
+			p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' in a time series", seriesClauses[i]), "use each clause only once")
 		}
 		seen[i] = true
 		p.parseSeriesClause(t)
@@ -78,7 +78,7 @@ func (p *parser) seriesSource() *Path {
 	pos := p.tok.pos
 	path := p.path()
 	if len(path.Segments) > 2 {
-		p.fail(pos, "a time series is named by itself or behind an alias", "write from u.HeartRate; quote names with dots")
+		p.fail(pos, "expected a time series name, optionally qualified by an alias", "write from u.HeartRate; quote names with dots")
 	}
 	return path
 }
@@ -102,7 +102,7 @@ func (p *parser) timeRange() TimeRange {
 func (p *parser) rangeSpan() Span {
 	s := p.span()
 	if s.Unit == Millisecond {
-		p.fail(s.Pos, "last and first do not count milliseconds", "the smallest unit here is the second")
+		p.fail(s.Pos, "last and first do not support milliseconds", "the smallest unit here is the second")
 	}
 	return s
 }
@@ -152,7 +152,7 @@ func (p *parser) span() Span {
 		p.next()
 		unit = p.ident("a unit of time")
 	default:
-		p.failExpectedWithHint("a length of time", "write 1h, 7 days or '7 days'")
+		p.failExpectedWithHint("a duration", "write 1h, 7 days or '7 days'")
 		return Span{}
 	}
 	return p.makeSpan(pos, number, unit)
@@ -164,7 +164,7 @@ func (p *parser) makeSpan(pos Pos, number, unit string) Span {
 	switch {
 	case p.err != nil:
 	case err != nil || n < 1:
-		p.fail(pos, "a duration begins with an integer from 1", "write 1h, 7 days or '7 days'")
+		p.fail(pos, "a duration must begin with a positive integer", "write 1h, 7 days or '7 days'")
 	case !ok:
 		p.fail(pos, "unknown unit of time '"+unit+"'", "the units are ms, s, min, h, d, mo, q, y, and their names like hours")
 	}
@@ -208,7 +208,7 @@ func (p *parser) timeAggregate() TimeAggregate {
 	f, ok := timeFunc(name)
 	if !ok && p.err == nil {
 		p.fail(a.Pos, "unknown aggregate '"+name+"' of a time series",
-			cmp.Or(didYouMean(name, timeFuncNames[:]...), "there are "+strings.Join(timeFuncNames[:], ", ")))
+			cmp.Or(didYouMean(name, timeFuncNames[:]...), "use one of "+strings.Join(timeFuncNames[:], ", ")))
 	}
 	a.Func = f
 	p.openParen()
@@ -223,7 +223,7 @@ func (p *parser) percentile() *NumberLit {
 	n := p.numberLit()
 	if n != nil {
 		if percent, ok := n.Float64(); !ok || percent < 0 || percent > 100 {
-			p.fail(n.Pos, "a percentile lies between 0 and 100", "")
+			p.fail(n.Pos, "a percentile must be between 0 and 100", "")
 		}
 	}
 	return n

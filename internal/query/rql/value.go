@@ -142,7 +142,7 @@ func (p *parser) subscript(s *Segment) {
 	if p.inSeries && p.tok.kind == tokenNumber {
 		n, err := strconv.Atoi(p.tok.text)
 		if err != nil || n < 0 {
-			p.fail(p.tok.pos, "a position in Values counts from 0", "")
+			p.fail(p.tok.pos, "positions in Values start at 0", "")
 		}
 		s.Indexed, s.Index = true, n
 		p.next()
@@ -156,7 +156,7 @@ func (p *parser) expectCloseBracket() {
 	if p.accept(tokenCloseBracket) {
 		return
 	}
-	hint := "every item of an array is written []; one item cannot be addressed"
+	hint := "write [] for all items of an array; a single item cannot be addressed"
 	if p.inSeries {
 		hint = "write Values[0] for the first value"
 	}

@@ -109,7 +109,7 @@ type UnavailableFunctionError struct{ Name string }
 func (e *UnavailableFunctionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UnavailableFunctionError) Error() string {
-	return e.Name + "() is not offered where this script runs"
+	return e.Name + "() is not available in this kind of script"
 }
 
 // ResultError reports a value that cannot be converted to JSON, because it is nested too deeply, is

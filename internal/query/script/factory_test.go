@@ -33,7 +33,7 @@ func TestRun_FactoryKeepsStateButNotStaleObjects(t *testing.T) {
 	wantReturned(`{"o":{"x":5}}`, `[2,5,2,null]`)
 	wantReturned(`{"o":{"x":6}}`, `[3,6,2,null]`)
 
-	for source, want := range map[string]string{`return 1`: "the script returns no function", `throw new Error("no")`: "no"} {
+	for source, want := range map[string]string{`return 1`: "the script does not return a function", `throw new Error("no")`: "no"} {
 		p, err := e.Compile(source, script.Factory)
 		if err != nil {
 			t.Fatal(err)

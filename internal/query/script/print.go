@@ -144,7 +144,7 @@ func (p *printer) string(v lib.TJSValue) error {
 // no JSON form.
 func (p *printer) object(v lib.TJSValue) (bool, error) {
 	if p.depth++; p.depth > jsondoc.DepthMax {
-		return false, &ResultError{Msg: "nested too deep, or in a circle"}
+		return false, &ResultError{Msg: "nested too deeply, or circular"}
 	}
 	defer func() { p.depth-- }()
 	r := p.rn.runtime

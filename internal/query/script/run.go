@@ -294,7 +294,7 @@ func (rn *run) instantiate(p *Program, factory lib.TJSValue) (lib.TJSValue, erro
 	}
 	if lib.XJS_IsFunction(r.tls, r.ctx, f) == 0 {
 		r.free(f)
-		return f, &ResultError{Msg: "the script returns no function"}
+		return f, &ResultError{Msg: "the script does not return a function"}
 	}
 	r.instances[p] = f
 	return f, nil

@@ -53,8 +53,8 @@ func TestRun_ReportsErrorsWithPositionAndOutput(t *testing.T) {
 	}
 	wantError(`throw 5;`, "script: 5")
 	wantError(`throw "closed"`, "script: closed")
-	wantError(`this.me = this`, "result of the script: nested too deep, or in a circle")
-	wantError(`put("a", {})`, "script, line 1, column 4: Error: put() is not offered where this script runs\n  put(\"a\", {})\n     ^")
+	wantError(`this.me = this`, "result of the script: nested too deeply, or circular")
+	wantError(`put("a", {})`, "script, line 1, column 4: Error: put() is not available in this kind of script\n  put(\"a\", {})\n     ^")
 }
 
 // fakeHost returns fixed results and records the calls that it receives. A script's call of
@@ -102,7 +102,7 @@ func TestRun_CallsItsHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := `{"x":1.0,"r":["users/1","users/2",null,null,"users/3"],"e":"cmpxchg() is not offered where this script runs","f":"incrementCounter() needs a document or an id"}`
+	want := `{"x":1.0,"r":["users/1","users/2",null,null,"users/3"],"e":"cmpxchg() is not available in this kind of script","f":"incrementCounter() needs a document or an id"}`
 	if string(got.Document) != want {
 		t.Errorf("\n got %s\nwant %s", got.Document, want)
 	}

@@ -40,7 +40,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	}
 	var step map[string]json.RawMessage
 	if err := json.Unmarshal(text, &step); err != nil || len(step) != 1 {
-		return &RecipeError{fmt.Sprintf(`a filter is a name or an object with one member, such as {"Length":[2,50]}, and not %s`, text)}
+		return &RecipeError{fmt.Sprintf(`a filter must be a name or an object with one property, such as {"Length":[2,50]}, not %s`, text)}
 	}
 	for name, args := range step {
 		s.Name = name
@@ -49,7 +49,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 		}
 		s.Numbers = nil
 		if json.Unmarshal(args, &s.Words) != nil {
-			return &RecipeError{fmt.Sprintf("the filter %s works with a list of words or of numbers, and not with %s", name, args)}
+			return &RecipeError{fmt.Sprintf("the filter %s takes a list of words or numbers, not %s", name, args)}
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func ParseRecipe(text []byte) (Recipe, error) {
 		return r, err
 	}
 	if dec.More() {
-		return r, &RecipeError{"something stands behind the recipe"}
+		return r, &RecipeError{"unexpected data after the recipe"}
 	}
 	return r, nil
 }
@@ -175,10 +175,10 @@ func numberRangeChecker(lowest, highest int) func(Step) string {
 func Compose(r Recipe) (*Analyzer, error) {
 	tokenizer := tokenizers[r.Tokenizer]
 	if tokenizer == nil {
-		return nil, &RecipeError{fmt.Sprintf("there is no tokenizer %q; there are %s", r.Tokenizer, joinSortedKeys(tokenizers))}
+		return nil, &RecipeError{fmt.Sprintf("unknown tokenizer %q; use one of %s", r.Tokenizer, joinSortedKeys(tokenizers))}
 	}
 	if len(r.Filters) > filtersMax {
-		return nil, &RecipeError{fmt.Sprintf("%d filters are more than %d", len(r.Filters), filtersMax)}
+		return nil, &RecipeError{fmt.Sprintf("%d filters exceed the limit of %d", len(r.Filters), filtersMax)}
 	}
 	a := &Analyzer{name: r.String(), nextToken: tokenizer, singleTerm: r.Tokenizer == "Keyword"}
 	if len(a.name) > RecipeBytesMax {
@@ -189,10 +189,10 @@ func Compose(r Recipe) (*Analyzer, error) {
 	for _, s := range r.Filters {
 		kind, ok := filterKinds[s.Name]
 		if !ok {
-			return nil, &RecipeError{fmt.Sprintf("there is no filter %q; there are %s", s.Name, joinSortedKeys(filterKinds))}
+			return nil, &RecipeError{fmt.Sprintf("unknown filter %q; use one of %s", s.Name, joinSortedKeys(filterKinds))}
 		}
 		if expected := kind.validate(s); expected != "" {
-			return nil, &RecipeError{fmt.Sprintf("the filter %s works with %s", s.Name, expected)}
+			return nil, &RecipeError{fmt.Sprintf("the filter %s takes %s", s.Name, expected)}
 		}
 		filter := kind.build(s)
 		a.filters = append(a.filters, filter)
@@ -206,7 +206,7 @@ func Compose(r Recipe) (*Analyzer, error) {
 		}
 	}
 	if gramFilters > 1 {
-		return nil, &RecipeError{"only one filter can make pieces of words"}
+		return nil, &RecipeError{"only one n-gram filter is allowed"}
 	}
 	wildcard.nextToken, wildcard.singleTerm = keywordToken, true
 	a.searchAnalyzer, a.wildcardAnalyzer = &search, &wildcard
@@ -220,7 +220,7 @@ func (k *filterKind) validate(s Step) string {
 		return k.checkArgs(s)
 	}
 	if s.Words != nil || s.Numbers != nil {
-		return "nothing but the word itself"
+		return "no arguments"
 	}
 	return ""
 }

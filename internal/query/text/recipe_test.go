@@ -130,18 +130,18 @@ func TestCompose_RejectsInvalidRecipes(t *testing.T) {
 			t.Errorf("Find(%s) succeeded, want failure", recipe)
 		}
 	}
-	wantError(`{}`, `no tokenizer ""; there are Keyword, Letter, Standard, Whitespace`)
-	wantError(`{"Tokenizer":"Letter","Filters":["Soundex"]}`, `no filter "Soundex"; there are AsciiFolding, `)
+	wantError(`{}`, `unknown tokenizer ""; use one of Keyword, Letter, Standard, Whitespace`)
+	wantError(`{"Tokenizer":"Letter","Filters":["Soundex"]}`, `unknown filter "Soundex"; use one of AsciiFolding, `)
 	wantError(`{"Tokenizer":"Letter","Filter":[]}`, `unknown field "Filter"`)
 	wantError(`{"Tokenizer":"Letter","Filters":[{"NGram":[3,2]}]}`, "two numbers from 1 to 32, the smaller one first")
 	wantError(`{"Tokenizer":"Letter","Filters":["NGram"]}`, "two numbers")
-	wantError(`{"Tokenizer":"Letter","Filters":[{"LowerCase":["x"]}]}`, "LowerCase works with nothing but the word itself")
-	wantError(`{"Tokenizer":"Letter","Filters":[{"Stop":[1]}]}`, "Stop works with words")
-	wantError(`{"Tokenizer":"Letter","Filters":[{"Stop":7}]}`, "and not with 7")
-	wantError(`{"Tokenizer":"Letter","Filters":[7]}`, "a filter is a name")
-	wantError(`{"Tokenizer":"Letter","Filters":[{"NGram":[1,2]},{"EdgeNGram":[1,2]}]}`, "only one filter can make pieces")
-	wantError(`{"Tokenizer":"Letter"} 7`, "behind the recipe")
-	wantError(`{"Tokenizer":"Letter","Filters":[`+strings.Repeat(`"Reverse",`, 16)+`"Reverse"]}`, "17 filters are more than 16")
+	wantError(`{"Tokenizer":"Letter","Filters":[{"LowerCase":["x"]}]}`, "LowerCase takes no arguments")
+	wantError(`{"Tokenizer":"Letter","Filters":[{"Stop":[1]}]}`, "Stop takes words")
+	wantError(`{"Tokenizer":"Letter","Filters":[{"Stop":7}]}`, "numbers, not 7")
+	wantError(`{"Tokenizer":"Letter","Filters":[7]}`, "a filter must be a name")
+	wantError(`{"Tokenizer":"Letter","Filters":[{"NGram":[1,2]},{"EdgeNGram":[1,2]}]}`, "only one n-gram filter")
+	wantError(`{"Tokenizer":"Letter"} 7`, "after the recipe")
+	wantError(`{"Tokenizer":"Letter","Filters":[`+strings.Repeat(`"Reverse",`, 16)+`"Reverse"]}`, "17 filters exceed the limit of 16")
 	wantError(`{"Tokenizer":"Letter","Filters":[{"Stop":["`+strings.Repeat("x", text.RecipeBytesMax)+`"]}]}`, "more than 32768")
 	var recipeErr *text.RecipeError
 	if _, err := text.Compose(text.Recipe{}); !errors.As(err, &recipeErr) {

@@ -176,13 +176,13 @@ func (ps Parts) Problem() string {
 func (p *Part) problem() string {
 	switch {
 	case p.Copy == "":
-		return "a part of no copy"
+		return "a part without a replica ID"
 	case p.First < 1 || p.Last < p.First:
-		return "a part whose last addition is not after its first"
+		return "a part with an invalid range of increments"
 	case p.Removed != 0 && (p.Removed < p.First || p.Removed > p.Last):
-		return "a delete that saw what was never added"
+		return "a deletion outside the part's range of increments"
 	case p.Removed == 0 && p.RemovedSum != 0, p.Removed == p.Last && p.RemovedSum != p.Sum:
-		return "a delete that removed what it did not see"
+		return "a deletion whose sum does not match the increments it covers"
 	}
 	return ""
 }

@@ -20,21 +20,21 @@ const NameBytesMax = 512
 // FieldFirst, so only the first of them may equal that field.
 func Problem(r *row.Row) string {
 	if r.Kind() != Kind || r.Fields() != Fields {
-		return fmt.Sprintf("a row of kind %d with %d fields is no group of counters", r.Kind(), r.Fields())
+		return fmt.Sprintf("a row of kind %d with %d fields is not a counter group", r.Kind(), r.Fields())
 	}
 	document := r.Field(FieldDocument)
 	if reason := docrow.KeyProblem(document); reason != "" || document[len(document)-1] != 0 {
-		return "no document can have its key"
+		return "invalid document key"
 	}
 	if etag := r.Field(FieldEtag); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {
-		return fmt.Sprintf("etag %x was never given", etag)
+		return fmt.Sprintf("etag %x was never assigned", etag)
 	}
 	if _, err := changevector.Parse(string(r.Field(FieldVector))); err != nil {
-		return fmt.Sprintf("its change vector is none: %v", err)
+		return fmt.Sprintf("invalid change vector: %v", err)
 	}
 	var g Group
 	if !g.Decode(r.Field(FieldCounters), "") {
-		return "the copies cannot be read"
+		return "the replica list cannot be decoded"
 	}
 	if len(g.Entries) == 0 {
 		return "a group without counters"
@@ -46,14 +46,14 @@ func Problem(r *row.Row) string {
 			return "a counter cannot be read"
 		}
 		if len(e.Name) == 0 || len(e.Name) > NameBytesMax || !utf8.Valid(e.Name) {
-			return "no counter can have the name of one"
+			return "invalid counter name"
 		}
 		key := docrow.AppendFolded(nil, e.Name)
 		if c := bytes.Compare(previousKey, key); c > 0 || c == 0 && len(rest) != len(g.Entries) {
 			return fmt.Sprintf("the counter %q is out of order", e.Name)
 		}
 		if _, ok := g.DecodeParts(e.Parts); !ok {
-			return fmt.Sprintf("the parts of the counter %q make no sense", e.Name)
+			return fmt.Sprintf("counter %q has invalid parts", e.Name)
 		}
 		previousKey, rest = key, after
 	}

@@ -26,19 +26,19 @@ func Problem(r *row.Row) string {
 		key = append(key, 0)
 	}
 	if !bytes.Equal(key, r.Field(FieldKey)) {
-		return "its key is not its id in lower case"
+		return "its key does not match its lowercase ID"
 	}
 	if len(id) == 0 || len(id) > IDBytesMax || IDProblem(string(id)) != "" {
-		return "no document can have its id"
+		return "invalid document ID"
 	}
 	if !bytes.Equal(append(AppendFolded(nil, collection), 0), r.Field(FieldCollectionKey)) {
-		return "the key of its collection is not the name in lower case"
+		return "its collection key does not match the lowercase collection name"
 	}
 	if etag := Etag(r); etag <= 0 {
-		return fmt.Sprintf("etag %d was never given", etag)
+		return fmt.Sprintf("etag %d was never assigned", etag)
 	}
 	if _, err := changevector.Parse(string(r.Field(FieldVector))); err != nil {
-		return fmt.Sprintf("its change vector is none: %v", err)
+		return fmt.Sprintf("invalid change vector: %v", err)
 	}
 	if _, err := changevector.Parse(ReadOrigin(r.Field(FieldFlags)).Vector); err != nil {
 		return fmt.Sprintf("its origin has an invalid change vector: %v", err)
@@ -54,7 +54,7 @@ func LengthProblem(r *row.Row) string {
 		return fmt.Sprintf("etag and time have %d and %d bytes", etag, ticks)
 	}
 	if _, _, ok := DecodeFlags(r.Field(FieldFlags)); !ok {
-		return fmt.Sprintf("flags and lists of %d bytes make no sense", len(r.Field(FieldFlags)))
+		return fmt.Sprintf("invalid flags and lists (%d bytes)", len(r.Field(FieldFlags)))
 	}
 	return ""
 }
@@ -64,10 +64,10 @@ func LengthProblem(r *row.Row) string {
 func BodyProblem(d jsondoc.Doc) string {
 	root := d.Root()
 	if root.Kind() != jsondoc.Object {
-		return "a document must be a JSON object, this is a JSON " + root.Kind().String()
+		return "a document must be a JSON object, not a JSON " + root.Kind().String()
 	}
 	if meta, ok := root.Field(MetadataName); ok && meta.Kind() != jsondoc.Object {
-		return "@metadata must be an object, this is a " + meta.Kind().String()
+		return "@metadata must be an object, not a JSON " + meta.Kind().String()
 	}
 	return ""
 }
@@ -98,7 +98,7 @@ func KeyProblem(key []byte) string {
 	id, _, terminated := bytes.Cut(key, []byte{0})
 	if !terminated || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" ||
 		!bytes.Equal(AppendFolded(nil, id), id) {
-		return "no document can have its key"
+		return "invalid document key"
 	}
 	return ""
 }

@@ -75,7 +75,7 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 			continue // these only describe _rev
 		case `"_conflicts"`:
 			c.Log.CountNamed(Finding{
-				"documents in conflict of which only the winning revision was imported",
+				"conflicted documents imported with only their winning revision",
 				"to keep the others, resolve the conflicts in CouchDB first",
 			},
 				id)

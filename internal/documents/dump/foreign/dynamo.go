@@ -38,7 +38,7 @@ func (c *Converter) setDynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
 		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
 			d.ID = escapeID(partition, true) + "/" + escapeID(sort, true)
-			c.Log.Count(Finding{What: "IDs made of the attributes " + names[0] + " and " + names[1]})
+			c.Log.Count(Finding{What: "IDs built from the attributes " + names[0] + " and " + names[1]})
 			return
 		}
 	}

@@ -22,7 +22,7 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 		if index := stringField(v, "_index"); index != "" {
 			d.ID, d.Unique = escapeID(index, true)+"/"+d.ID, true
 		}
-		c.Log.Count(Finding{What: "IDs made of _index and _id"})
+		c.Log.Count(Finding{What: "IDs built from _index and _id"})
 	}
 	return nil
 }

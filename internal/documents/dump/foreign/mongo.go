@@ -24,7 +24,7 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 			continue
 		}
 		if d.ID, d.Unique = c.mongoID(c.text[valueStart:]); d.ID == "" {
-			return invalidf("_id is %s, which gives no ID", value.Raw())
+			return invalidf("_id is %s, which cannot be converted to an ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// An _id that is an ObjectId or UUID is removed from the document, unless the document has
@@ -85,7 +85,7 @@ func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 	}
 	id, unique := c.mongoID(c.text[start:])
 	if id == "" {
-		return invalidf("the $id of a DBRef is %s, which gives no ID", key.Raw())
+		return invalidf("the $id of a DBRef is %s, which cannot be converted to an ID", key.Raw())
 	}
 	if !unique {
 		id = strings.ToLower(collection) + "/" + id

@@ -49,7 +49,7 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	case !hasKind(v, "Key", jsondoc.String):
 		return Plain(c, v, d)
 	case kind != "Document":
-		c.Log.CountNamed(Finding{What: "tombstones of other things than documents skipped"}, kind)
+		c.Log.CountNamed(Finding{What: "non-document tombstones skipped"}, kind)
 		return nil
 	}
 	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), stringField(v, "Key"))

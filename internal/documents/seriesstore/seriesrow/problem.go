@@ -47,7 +47,7 @@ func DeletedProblem(r *row.Row) string {
 	}
 	if n := len(r.Field(FieldTo)); from > to || len(r.Field(FieldFrom)) != instantBytes ||
 		n != instantBytes && n != instantBytes+roundBytes {
-		return "it is no range"
+		return "invalid range"
 	}
 	return ""
 }
@@ -56,7 +56,7 @@ func DeletedProblem(r *row.Row) string {
 // series key, the etag and the change vector. It returns the problem, or "".
 func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	if r.Kind() != kind || r.Fields() != Fields {
-		return fmt.Sprintf("a row of kind %d with %d fields is another one", r.Kind(), r.Fields())
+		return fmt.Sprintf("unexpected row of kind %d with %d fields", r.Kind(), r.Fields())
 	}
 	seriesKey := r.Field(FieldSeriesKey)
 	if reason := docrow.KeyProblem(seriesKey); reason != "" {
@@ -64,13 +64,13 @@ func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	}
 	if _, name, ok := SplitSeriesKey(seriesKey); !ok || len(name) > nameBytesMax || !utf8.ValidString(name) ||
 		timeseries.FoldName(name) != name {
-		return "no time series can have its name"
+		return "invalid time series name"
 	}
 	if etag := r.Field(etagField); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {
-		return fmt.Sprintf("etag %x was never given", etag)
+		return fmt.Sprintf("etag %x was never assigned", etag)
 	}
 	if _, err := changevector.Parse(string(r.Field(vectorField))); err != nil {
-		return fmt.Sprintf("its change vector is none: %v", err)
+		return fmt.Sprintf("invalid change vector: %v", err)
 	}
 	return ""
 }

@@ -151,11 +151,11 @@ func checkBlock(block []byte) string {
 		var rows bitmap
 		rows.add(block)
 		if !bytes.Equal(rows.appendTo(nil), block) {
-			return "a bitmap that should be written otherwise"
+			return "non-canonical bitmap encoding"
 		}
 		return ""
 	case len(block) == 0 || len(block)%2 != 0 || len(block)/2 > listRowsMax:
-		return "a block of a length that there is not"
+		return "invalid block length"
 	}
 	last := -1
 	for ; len(block) > 0; block = block[2:] {

@@ -59,7 +59,7 @@ func (c *checker) checkFields() {
 	c.report(err)
 	for _, f := range fields {
 		if c.fieldsByNumber[f.number] != nil {
-			c.reportf("field "+f.Name, "its number is not its own")
+			c.reportf("field "+f.Name, "its number is invalid or already in use")
 		}
 		c.fieldsByNumber[f.number] = f
 	}
@@ -84,7 +84,7 @@ func (c *checker) checkRows() {
 		rows, _, err := c.ids.Get(r.id)
 		c.report(err)
 		if !bytes.Contains(rows, cursor.Key()) {
-			c.reportf("row", "%d is not among those of its document %q", row, r.id)
+			c.reportf("row", "%d is missing from the row list of its document %q", row, r.id)
 		}
 		c.expectPosting(row, metaField, metaTerm(markPresent, metaField))
 		if len(rows) > 4 {
@@ -106,7 +106,7 @@ func (c *checker) checkRecord(row uint32, r *record) {
 		}
 		f := c.fieldsByNumber[data.field]
 		if f == nil {
-			c.reportf("row", "%d has something in the unknown field %d", row, data.field)
+			c.reportf("row", "%d has a value in unknown field %d", row, data.field)
 			return
 		}
 		if data.boost != 0 {
@@ -166,7 +166,7 @@ func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 			return
 		}
 	}
-	c.reportf("row", "%d lacks its number %d in field %d at %q", row, n, field, term)
+	c.reportf("row", "%d is missing its count %d in field %d for term %q", row, n, field, term)
 }
 
 // expectPosting verifies that a row is in the posting list of a term.
@@ -177,7 +177,7 @@ func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
 	var rows bitmap
 	rows.add(stored)
 	if offset := row & (blockRows - 1); rows[offset/64]&(1<<(offset%64)) == 0 {
-		c.reportf("row", "%d is not found by what it has in field %d, %q", row, field, term)
+		c.reportf("row", "%d is missing from the postings of field %d, term %q", row, field, term)
 	}
 }
 
@@ -191,13 +191,13 @@ func (c *checker) checkTerms() {
 		key, value := cursor.Key(), cursor.Value()
 		switch {
 		case len(key) <= fieldBytes+blockBytes:
-			c.reportf("term", "%q is none", key)
+			c.reportf("term", "invalid key %q", key)
 		case key[fieldBytes] == markTotalLength:
 			field := binary.BigEndian.Uint16(key[fieldBytes+1:])
 			total, err := decodeLengthStats(value)
 			c.report(err)
 			if total != c.lengths[field] {
-				c.reportf("field", "%d has %+v, and the rows %+v", field, total, c.lengths[field])
+				c.reportf("field", "%d has totals %+v, but its rows add up to %+v", field, total, c.lengths[field])
 			}
 			delete(c.lengths, field)
 		case blockNumber(key[len(key)-blockBytes:]) >= countsFlag:
@@ -211,7 +211,7 @@ func (c *checker) checkTerms() {
 	}
 	c.report(cursor.Err())
 	if !c.stopped && (postings != c.postings || counts != c.counts || len(c.lengths) > 0) {
-		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", postings,
+		c.reportf("terms", "found %d postings, expected %d from the rows; found %d counts, expected %d", postings,
 			c.postings, counts, c.counts)
 	}
 }
@@ -225,7 +225,7 @@ func (c *checker) checkIDs() {
 	}
 	c.report(cursor.Err())
 	if rows != c.RowCount() && !c.stopped {
-		c.reportf("documents", "they have %d rows, and %d are there", rows, c.RowCount())
+		c.reportf("documents", "they list %d rows, but the index has %d", rows, c.RowCount())
 	}
 }
 
@@ -238,7 +238,7 @@ func (c *checker) checkFree(tx storage.Tx) {
 		binary.BigEndian.PutUint32(key[:], uint32(cursor.Key()))
 		if _, inUse, err := c.rows.Get(key[:]); inUse || err != nil {
 			c.report(err)
-			c.reportf("free row", "%d is taken", cursor.Key())
+			c.reportf("free row", "%d is in use", cursor.Key())
 		}
 	}
 	c.report(cursor.Err())

@@ -123,5 +123,5 @@ func (s *searcher) fullTerm(f *Field, truncated []byte, row uint32) ([]byte, err
 			}
 		}
 	}
-	return nil, &FormatError{What: "row", Reason: "it lacks a term that leads to it"}
+	return nil, &FormatError{What: "row", Reason: "it lacks a term whose postings refer to it"}
 }

@@ -104,7 +104,7 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 
 // errRecordsCheaper aborts a term scan that has become more expensive than reading the records of
 // the remaining rows.
-var errRecordsCheaper = errors.New("dearer than a look at the rows")
+var errRecordsCheaper = errors.New("scanning terms costs more than reading the rows")
 
 // filterByRecords returns the subset of rows that have a matching term, by reading the record of
 // each row.

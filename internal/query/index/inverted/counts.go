@@ -78,7 +78,7 @@ func decodeLengthStats(src []byte) (l lengthStats, err error) {
 		return l, nil
 	}
 	if len(src) != 16 {
-		return l, &FormatError{What: "number of words", Reason: "a length that there is not"}
+		return l, &FormatError{What: "word count", Reason: "invalid length"}
 	}
 	return lengthStats{int64(binary.LittleEndian.Uint64(src)), int64(binary.LittleEndian.Uint64(src[8:]))}, nil
 }

@@ -113,7 +113,7 @@ func (f *flushState) storedRecord(row uint32) []byte {
 	f.key = binary.BigEndian.AppendUint32(f.key[:0], row)
 	record, ok, err := f.rows.Get(f.key)
 	if f.err = err; !ok && err == nil {
-		f.err = &FormatError{What: "row", Reason: "a document has one that is not there"}
+		f.err = &FormatError{What: "row", Reason: "a document refers to a missing row"}
 	}
 	return record
 }

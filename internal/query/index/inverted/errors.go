@@ -13,7 +13,7 @@ func (*FormatError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.What, e.Reason) }
 
-var errTerm = &FormatError{What: "term", Reason: "it is none that there can be"}
+var errTerm = &FormatError{What: "term", Reason: "invalid encoding"}
 
 // RowError reports an entry of a document that cannot be indexed. Writer.Put has then buffered
 // nothing of that document. Writer.Flush also returns a RowError, with an empty ID, if the batch or
@@ -44,7 +44,7 @@ type BudgetError struct{ Terms int }
 func (*BudgetError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *BudgetError) Error() string {
-	return fmt.Sprintf("the query was ended after it had looked at %d terms of the index: give it narrower bounds, fewer values, or the beginning of a text",
+	return fmt.Sprintf("the query was aborted after scanning %d index terms: use a narrower range, fewer values, or a prefix",
 		e.Terms)
 }
 

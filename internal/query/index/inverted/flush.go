@@ -171,7 +171,7 @@ func (f *flushState) writeID(id []byte, rows []uint32) {
 // appendRows decodes a value of the ids tree and appends its row numbers.
 func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 	if len(rows) == 0 || len(rows)%4 != 0 {
-		return dst, &FormatError{What: "rows of a document", Reason: "a length that there is not"}
+		return dst, &FormatError{What: "rows of a document", Reason: "invalid length"}
 	}
 	for ; len(rows) > 0; rows = rows[4:] {
 		dst = append(dst, binary.BigEndian.Uint32(rows))

@@ -35,7 +35,7 @@ func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 }
 
 func newNotFullTextError(f *Field) error {
-	return &QueryError{Field: f.Name, Reason: "it is not indexed for full text: give it the option Indexing: Search"}
+	return &QueryError{Field: f.Name, Reason: "it is not indexed for full-text search: set its Indexing option to Search"}
 }
 
 // searchWord returns the rows that contain w, which is a single word, a wildcard pattern or a
@@ -157,7 +157,7 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	var terms [][]byte
 	for _, word := range f.analyzer.Search(q.Search.Text) {
 		if word.Prefix || word.Suffix {
-			return rowSet{}, &QueryError{Field: f.Name, Reason: "nearness is told of whole words: leave out the *"}
+			return rowSet{}, &QueryError{Field: f.Name, Reason: "proximity search requires whole words: remove the *"}
 		}
 		for _, t := range word.Terms {
 			term := appendStringTerm(nil, t.Text, true)

@@ -121,7 +121,7 @@ func decodeNumber(src []byte) (n number, rest []byte, err error) {
 		return number{approx: approx}, rest, err
 	}
 	if len(rest) < 2 {
-		return number{}, src, &FormatError{What: "number", Reason: "it ends early"}
+		return number{}, src, &FormatError{What: "number", Reason: "it is truncated"}
 	}
 	return number{approx, int16(int(binary.BigEndian.Uint16(rest)) - residualBias)}, rest[2:], nil
 }

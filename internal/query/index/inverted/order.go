@@ -47,7 +47,7 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 			prepared[i].field = f
 		case ByRandom, ByID, ByScore:
 		default:
-			return nil, &QueryError{Field: o.Field, Reason: "the index cannot order by that"}
+			return nil, &QueryError{Field: o.Field, Reason: "the index does not support this ordering"}
 		}
 	}
 	return prepared, nil

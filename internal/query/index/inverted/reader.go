@@ -104,7 +104,7 @@ func (r *Reader) record(row uint32) (record, error) {
 		return record{}, err
 	}
 	if !ok {
-		return record{}, &FormatError{What: "row", Reason: "terms lead to one that is not there"}
+		return record{}, &FormatError{What: "row", Reason: "a term refers to a missing row"}
 	}
 	return decodeRecord(stored)
 }

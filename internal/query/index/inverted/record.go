@@ -64,7 +64,7 @@ func decodeRecord(src []byte) (r record, err error) {
 	return r, nil
 }
 
-var errRecord = &FormatError{What: "row", Reason: "it ends early"}
+var errRecord = &FormatError{What: "row", Reason: "it is truncated"}
 
 // cutBytes splits a length-prefixed byte string off src.
 func cutBytes(src []byte) (b, rest []byte, err error) {

@@ -121,7 +121,7 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 		err = matcher.collect(s, builder)
 		return builder.build(), err
 	}
-	return rowSet{}, &QueryError{Reason: fmt.Sprintf("an index cannot answer %T", q)}
+	return rowSet{}, &QueryError{Reason: fmt.Sprintf("an index cannot evaluate %T", q)}
 }
 
 // evalOnField calls find with the named field. If no row has the field, it returns the empty set.

@@ -30,7 +30,7 @@ func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 }
 
 func notSpatialError(f *Field) error {
-	return &QueryError{Field: f.Name, Reason: "it has no places: make them with CreateSpatialField or spatial.point"}
+	return &QueryError{Field: f.Name, Reason: "it has no spatial values: create them with CreateSpatialField or spatial.point"}
 }
 
 // matchesShape reports whether an indexed shape has the requested relation. For Disjoint it tests

@@ -61,7 +61,7 @@ func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) 
 		}
 		return dst, err
 	default:
-		return dst, fmt.Errorf("a place is a text in WKT, or an array of latitude and longitude, not a %s", v.Kind())
+		return dst, fmt.Errorf("a location must be a WKT string or an array of latitude and longitude, not a %s", v.Kind())
 	}
 }
 
@@ -78,7 +78,7 @@ func isPoint(v jsondoc.Value) bool {
 // a valid latitude and longitude.
 func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	if !f.Options.Spatial.Cartesian && (math.Abs(p.Y) > 90 || math.Abs(p.X) > 180) {
-		return dst, fmt.Errorf("there is no latitude %v with longitude %v", p.Y, p.X)
+		return dst, fmt.Errorf("latitude %v or longitude %v is out of range", p.Y, p.X)
 	}
 	dst = binary.BigEndian.AppendUint64(append(dst, markPoint), f.grid().At(p))
 	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(p.X))

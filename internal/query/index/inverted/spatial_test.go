@@ -188,9 +188,9 @@ func TestWriter_RejectsInvalidLocations(t *testing.T) {
 		}
 	}
 	const prefix = `field "place" of document "a" cannot be indexed: `
-	wantError("here", prefix+"shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	wantError(7, prefix+"a place is a text in WKT, or an array of latitude and longitude, not a number")
-	wantError([]float64{math.Pi * 100, 1}, prefix+"there is no latitude 314.1592653589793 with longitude 1")
+	wantError("here", prefix+"shape, character 1: expected a shape type, such as POINT or POLYGON")
+	wantError(7, prefix+"a location must be a WKT string or an array of latitude and longitude, not a number")
+	wantError([]float64{math.Pi * 100, 1}, prefix+"latitude 314.1592653589793 or longitude 1 is out of range")
 	if idx.writer.DocumentCount() != 0 {
 		t.Error("part of a rejected document was buffered")
 	}

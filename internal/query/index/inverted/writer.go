@@ -56,7 +56,7 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 	w.byNumber = append(w.byNumber, make([]*Field, len(fields))...)
 	for _, f := range fields {
 		if int(f.number) >= len(w.byNumber) || w.byNumber[f.number] != nil {
-			return nil, &FormatError{What: "field " + f.Name, Reason: "its number is not its own"}
+			return nil, &FormatError{What: "field " + f.Name, Reason: "its number is invalid or already in use"}
 		}
 		w.fields[f.Name], w.byNumber[f.number] = f, f
 	}
@@ -107,7 +107,7 @@ func (w *Writer) Put(id string, entries []entry.Entry) error {
 
 func (w *Writer) buffer(id string, entries []entry.Entry) error {
 	if len(id) == 0 || len(id) > IDBytesMax {
-		return &RowError{ID: id[:min(len(id), IDBytesMax)], Reason: fmt.Sprintf("ids have 1 to %d bytes", IDBytesMax), TooLarge: id != ""}
+		return &RowError{ID: id[:min(len(id), IDBytesMax)], Reason: fmt.Sprintf("an ID must be 1 to %d bytes long", IDBytesMax), TooLarge: id != ""}
 	}
 	start := len(w.arena)
 	w.arena = appendFolded(w.arena, []byte(id))
@@ -156,12 +156,12 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		return f, nil
 	}
 	if ok {
-		return nil, &RowError{Field: v.Name, Reason: "another document has it with other options"}
+		return nil, &RowError{Field: v.Name, Reason: "another document indexes it with different options"}
 	}
 	if v.Name == "" || len(v.Name) > FieldNameBytesMax {
 		return nil, &RowError{
 			Field:  v.Name[:min(len(v.Name), FieldNameBytesMax)],
-			Reason: fmt.Sprintf("names have 1 to %d bytes", FieldNameBytesMax), TooLarge: v.Name != "",
+			Reason: fmt.Sprintf("a name must be 1 to %d bytes long", FieldNameBytesMax), TooLarge: v.Name != "",
 		}
 	}
 	if len(w.byNumber) > FieldsMax {

@@ -15,13 +15,13 @@ func (v View) Check() iter.Seq[error] {
 		c.checkDocuments()
 		c.checkGroups()
 		for group := range c.expected {
-			c.report(documentsTree, group, "documents have rows of a group that is not there")
+			c.report(documentsTree, group, "documents have rows in a missing group")
 		}
 		if c.reachedEntries > 0 || v.groups.Entries() > 0 {
 			c.reachedEntries++ // unless groupsTree is empty, it also has the entry at idCountersKey
 		}
 		if c.reachedEntries != v.groups.Entries() {
-			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which groups have %d", v.groups.Entries(), c.reachedEntries))
+			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which %d are reachable from groups", v.groups.Entries(), c.reachedEntries))
 		}
 	}
 }
@@ -116,12 +116,12 @@ func (c *checker) checkGroups() {
 		value, ok, err := c.view.keys.Get(toStoredKey(nil, r.key))
 		c.yieldError(err)
 		if g, _ := decodeGroupID(value); err == nil && (!ok || g != r.group) {
-			c.report(keysTree, r.group, "its key does not lead to it")
+			c.report(keysTree, r.group, "its key does not map to it")
 		}
 		want := c.expected[r.group]
 		delete(c.expected, r.group)
 		if want == nil {
-			c.report(groupsTree, r.group, "no document has rows of it")
+			c.report(groupsTree, r.group, "no document has rows in it")
 			continue
 		}
 		if want.totaledRows > 0 {
@@ -142,7 +142,7 @@ func (c *checker) checkTotals(r groupRecord, want *contributions) {
 		equal = equal && bytes.Equal(d.decimal().appendText(nil), total.appendText(nil))
 	}
 	if !equal || d.truncated || d.hasMore() {
-		c.report(groupsTree, r.group, "its totals are not those of its documents")
+		c.report(groupsTree, r.group, "its totals do not match its documents")
 	}
 }
 
@@ -156,7 +156,7 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 	}
 	c.checkNode(r.group, r.state[0], r.state[1:], &found, 0)
 	if found.documents != want.documents || found.digest != want.digest {
-		c.report(groupsTree, r.group, fmt.Sprintf("%d rows, of other documents than the %d that gave some", found.documents, want.documents))
+		c.report(groupsTree, r.group, fmt.Sprintf("its %d rows do not match the %d contributing documents", found.documents, want.documents))
 	}
 }
 
@@ -179,7 +179,7 @@ func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contr
 		value, ok, err := c.view.groups.Get(appendNodeKey(nil, group, it.node))
 		c.yieldError(err)
 		if err == nil && !ok {
-			c.report(groupsTree, group, "a node that is not there")
+			c.report(groupsTree, group, "missing node")
 		}
 		c.reachedEntries++
 		previous = max(c.checkNode(group, level-1, value, found, previous), it.number)

@@ -127,7 +127,7 @@ func (d *decoder) fail() { d.src, d.truncated = nil, true }
 // err returns an error if a value of the named tree was truncated.
 func (d *decoder) err(tree string) error {
 	if d.truncated {
-		return &CorruptError{Tree: tree, Reason: "a value that ends too early"}
+		return &CorruptError{Tree: tree, Reason: "truncated value"}
 	}
 	return nil
 }

@@ -180,7 +180,7 @@ func (t *treeAggregator) loadNode(level uint8, node uint64) ([]item, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, &CorruptError{Tree: groupsTree, Group: t.groupID, Reason: "a node that is not there"}
+		return nil, &CorruptError{Tree: groupsTree, Group: t.groupID, Reason: "missing node"}
 	}
 	return decodeItems(level, t.memory.copy(value))
 }

@@ -159,7 +159,7 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found boo
 // size of the batch, emitRow estimates an overhead of 32 bytes per row.
 func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
-		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
+		return fault.Errorf(fault.TooLarge, "more than %d rows from one document", rowsMax)
 	}
 	w.encodedKey = w.encodedKey[:0]
 	for i, k := range w.totals.def.Keys {

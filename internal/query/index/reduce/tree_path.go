@@ -69,7 +69,7 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 			group, data := GroupID(d.uint()), d.bytes()
 			treePath, ok, err := in.buildPath(group, number)
 			if err == nil && !ok {
-				err = &CorruptError{Tree: groupsTree, Group: group, Reason: "a document has rows of a group that is not there"}
+				err = &CorruptError{Tree: groupsTree, Group: group, Reason: "a document has rows in a missing group"}
 			}
 			if err == nil {
 				err = in.setMapResult(&treePath, number, data)
@@ -113,7 +113,7 @@ func (in *Inspector) setMapResult(treePath *TreePath, number uint64, data []byte
 	leaf := treePath.Nodes[len(treePath.Nodes)-1]
 	i := slices.IndexFunc(leaf.Items, func(it NodeItem) bool { return it.Number == number })
 	if i < 0 {
-		return &CorruptError{Tree: groupsTree, Reason: "a row that is not where it should be"}
+		return &CorruptError{Tree: groupsTree, Reason: "a row is missing from its expected position"}
 	}
 	treePath.MapResult = leaf.Items[i].Value.AppendJSON(nil)
 	return nil
@@ -216,7 +216,7 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 func (in *Inspector) loadNode(group GroupID, node uint64) ([]byte, error) {
 	value, ok, err := in.View.groups.Get(appendNodeKey(nil, group, node))
 	if err == nil && !ok {
-		err = &CorruptError{Tree: groupsTree, Group: group, Reason: "a node that is not there"}
+		err = &CorruptError{Tree: groupsTree, Group: group, Reason: "missing node"}
 	}
 	return value, err
 }

@@ -86,7 +86,7 @@ func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
 		for cursor.Seek(appendGroupID(key[:0], after+1)) {
 			group, ok := decodeGroupID(cursor.Key())
 			if !ok {
-				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Reason: "nodes of a group that is not there"})
+				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Reason: "nodes belong to a missing group"})
 				return
 			}
 			r, err := decodeRecord(cursor.Value())

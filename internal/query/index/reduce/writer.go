@@ -175,7 +175,7 @@ func (w *Writer) assignGroupID(i int) error {
 	}
 	if ok {
 		if g.id, ok = decodeGroupID(value); !ok {
-			return &CorruptError{Tree: keysTree, Reason: "a key without the number of its group"}
+			return &CorruptError{Tree: keysTree, Reason: "a key has no group number"}
 		}
 	} else {
 		w.store.counters.group++
