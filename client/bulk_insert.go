@@ -80,7 +80,7 @@ func insertUpload(in *io.PipeReader) *upload {
 	}
 	return &upload{contentType: "application/json", abort: abort, open: func() (io.Reader, error) {
 		if started.Load() {
-			return nil, &UsageError{"a bulk insert that has begun", "write it again: what was sent is gone"}
+			return nil, &UsageError{"a bulk insert that has started", "start a new one: the data that was sent cannot be replayed"}
 		}
 		return readerFunc(func(p []byte) (int, error) {
 			started.Store(true)
@@ -113,7 +113,7 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 	collection := conventions.Collection(reflect.TypeOf(doc).Elem())
 	if id == "" {
 		if collection == "" {
-			return &UsageError{"a document without collection and id", "give an id"}
+			return &UsageError{"a document without a collection or an ID", "pass an ID"}
 		}
 		var err error
 		if id, err = b.store.nextID(ctx, collection); err != nil {
@@ -240,7 +240,7 @@ func (b *BulkInsert) Close() error {
 }
 
 // errInsertClosed is returned by writes after Close.
-var errInsertClosed = &UsageError{"a bulk insert that was closed", "begin another one"}
+var errInsertClosed = &UsageError{"a bulk insert that was closed", "start a new one"}
 
 func (b *BulkInsert) writeJSON(command any) error {
 	text, err := json.Marshal(command)

@@ -92,7 +92,7 @@ const (
 func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if len(watches) == 0 {
-			yield(Change{}, &UsageError{"Changes of nothing", `say what to watch, such as Documents("users/")`})
+			yield(Change{}, &UsageError{"Changes without a filter", `specify what to watch, such as Documents("users/")`})
 			return
 		}
 		ctx, cancel := context.WithCancelCause(ctx)

@@ -126,14 +126,14 @@ func (c Conventions) findIDField(doc any) (field reflect.Value, ok bool, err err
 	structField, ok := v.Type().FieldByName(name)
 	if !ok || structField.Type.Kind() != reflect.String || !structField.IsExported() {
 		return reflect.Value{}, false, &UsageError{
-			"field " + name + " of " + v.Type().String(), "the field of the id is an exported string",
+			"field " + name + " of " + v.Type().String(), "the ID field must be an exported string",
 		}
 	}
 	// The ID is stored in the metadata, not in the document body. A second copy in the body would
 	// become wrong when the server completes the ID.
 	if structField.Tag.Get("json") != "-" {
 		return reflect.Value{}, false, &UsageError{
-			"field " + name + " of " + v.Type().String(), "the field of the id needs the tag json:\"-\" as well",
+			"field " + name + " of " + v.Type().String(), "the ID field needs the tag json:\"-\" as well",
 		}
 	}
 	return v.FieldByIndex(structField.Index), true, nil

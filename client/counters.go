@@ -86,7 +86,7 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 	return values[strings.ToLower(name)], c.session.applyDeferredResult(cmd, body.Results[0])
 }
 
-var errNotOneResult = errors.New("one command must have one result")
+var errNotOneResult = errors.New("expected one result for one command")
 
 // Get fetches the value of the named counter from the server. If the counter does not exist, ok is
 // false.

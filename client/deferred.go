@@ -23,10 +23,10 @@ func (s *Session) checkDeferred() error {
 	for _, cmd := range s.deferred {
 		switch {
 		case cmd.isCompareExchange && !s.options.ClusterWide:
-			return &UsageError{"value " + cmd.id, "compare-exchange values are saved by a session that is ClusterWide"}
+			return &UsageError{"value " + cmd.id, "compare-exchange values need a ClusterWide session"}
 		case !cmd.isCompareExchange && s.options.ClusterWide:
 			return &UsageError{
-				"what belongs to document " + cmd.id, "a session that is ClusterWide saves documents and compare-exchange values only",
+				"an extension of document " + cmd.id, "a ClusterWide session saves only documents and compare-exchange values",
 			}
 		}
 	}
@@ -36,7 +36,7 @@ func (s *Session) checkDeferred() error {
 // deferCommand queues a command for the next SaveChanges.
 func (s *Session) deferCommand(cmd *deferredCommand) error {
 	if s.completedByServer(cmd.id) {
-		return &UsageError{"id " + cmd.id, "name a document by its whole id: one that the server completes has none before it is saved"}
+		return &UsageError{"id " + cmd.id, "use the complete ID: a server-generated ID is not known before the document is saved"}
 	}
 	s.deferred = append(s.deferred, cmd)
 	return nil

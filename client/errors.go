@@ -181,7 +181,7 @@ type UncertainError struct {
 }
 
 func (e *UncertainError) Error() string {
-	return fmt.Sprintf("%s: the write may have happened or not: %v", e.URL, e.Err)
+	return fmt.Sprintf("%s: the write may or may not have been applied: %v", e.URL, e.Err)
 }
 
 func (e *UncertainError) Unwrap() error { return e.Err }
@@ -192,7 +192,7 @@ type AnswerError struct {
 	Err error
 }
 
-func (e *AnswerError) Error() string { return fmt.Sprintf("%s: answer: %v", e.URL, e.Err) }
+func (e *AnswerError) Error() string { return fmt.Sprintf("%s: invalid response: %v", e.URL, e.Err) }
 
 func (e *AnswerError) Unwrap() error { return e.Err }
 

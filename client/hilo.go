@@ -78,7 +78,7 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 		return &AnswerError{resp.url, err}
 	}
 	if next.Low < 1 || next.High < next.Low || next.Prefix == "" {
-		return &AnswerError{resp.url, errors.New("a range of ids that is empty")}
+		return &AnswerError{resp.url, errors.New("the ID range is empty")}
 	}
 	h.hiloRange, h.lastUsed = next, next.Low-1
 	return nil

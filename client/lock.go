@@ -103,7 +103,7 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 			return nil, err
 		case exists && current.Value.LeaseInMs <= 0:
 			return nil, &UsageError{
-				"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name",
+				"lock " + name, "the compare-exchange value " + lockPrefix + name + " is not a lock: delete it, or use another name",
 			}
 		case exists && current.Index > seenIndex: // a lower index comes from a lagging node
 			if seenIndex != 0 && !wait {
@@ -229,7 +229,7 @@ func (l *Lock) renew(ctx context.Context) error {
 // as for [Session.SaveChanges].
 func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	if !s.options.ClusterWide || s.store != l.store {
-		return &UsageError{"saving under lock " + l.name, "use a session of the lock's store that is ClusterWide"}
+		return &UsageError{"saving under lock " + l.name, "use a ClusterWide session of the lock's store"}
 	}
 	return l.withSemaphore(ctx, func(ctx context.Context) error {
 		for l.Err() == nil {

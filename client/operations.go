@@ -92,7 +92,7 @@ func (o *Operation) state(ctx context.Context) (state OperationState, text []byt
 	}
 	switch state.Status {
 	case "Canceled":
-		return state, resp.body, &KilledError{&ServerError{Message: "the operation was ended from outside", URL: resp.url}}
+		return state, resp.body, &KilledError{&ServerError{Message: "the operation was canceled", URL: resp.url}}
 	case "Faulted":
 		var failed struct{ StatusCode int }
 		_ = json.Unmarshal(state.Result, &failed) // best effort; serverError parses the rest

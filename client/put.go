@@ -106,7 +106,7 @@ func (s *Session) explicitID(doc any, id string) (string, error) {
 		id = field.String()
 	}
 	if len(id) > idBytesMax {
-		return "", &UsageError{"an id of " + fmt.Sprint(len(id)) + " bytes", fmt.Sprintf("ids have at most %d", idBytesMax)}
+		return "", &UsageError{"an ID of " + fmt.Sprint(len(id)) + " bytes", fmt.Sprintf("the limit is %d", idBytesMax)}
 	}
 	return id, nil
 }
@@ -118,7 +118,7 @@ func (e *entity) checkRepeatedStore(id string) error {
 		return &UsageError{"document " + e.id, "it was deleted in this session: save first"}
 	}
 	if id != "" && !sameID(id, e.id) {
-		return &UsageError{"document " + e.id, "a document keeps its id: Evict it to store it as " + id}
+		return &UsageError{"document " + e.id, "a document's ID cannot change: Evict it to store it as " + id}
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (s *Session) collectionName(doc any, o storeSettings) string {
 // of the store.
 func (s *Session) generateID(ctx context.Context, collection string) (string, error) {
 	if collection == "" {
-		return "", &UsageError{"a document without collection and id", "give an id, ServerID or InCollection"}
+		return "", &UsageError{"a document without a collection or an ID", "pass an ID, ServerID or InCollection"}
 	}
 	return s.store.nextID(ctx, collection)
 }
@@ -144,7 +144,7 @@ func (s *Session) generateID(ctx context.Context, collection string) (string, er
 // ID.
 func (s *Session) checkIDAvailable(id string) error {
 	if e, ok := s.byID[idKey(id)]; ok {
-		return &UsageError{"document " + id, fmt.Sprintf("this session has it as another value (%T): change that one", e.doc)}
+		return &UsageError{"document " + id, fmt.Sprintf("this session already tracks it as another value (%T): change that one", e.doc)}
 	}
 	for _, d := range s.deletes {
 		if sameID(d.id, id) {

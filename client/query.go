@@ -225,7 +225,7 @@ func (q *querySettings) storeStats(url string, body []byte) (QueryStats, error) 
 // updates the read set, and caches the included documents in the session.
 func (s *Session) parseQueryResponse(settings querySettings, resp *response) ([]*rawDocument, error) {
 	if !resp.found() {
-		return nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}}
+		return nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that does not exist", URL: resp.url}}
 	}
 	stats, err := settings.storeStats(resp.url, resp.body)
 	if err != nil {
@@ -240,7 +240,7 @@ func (s *Session) parseQueryResponse(settings querySettings, resp *response) ([]
 	}
 	for _, d := range results {
 		if d == nil {
-			return nil, &AnswerError{resp.url, errors.New("a result that is null")}
+			return nil, &AnswerError{resp.url, errors.New("a result is null")}
 		}
 	}
 	if err := s.recordQuery(settings.body.Query, stats.IndexName); err != nil {

@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-var errResultCount = errors.New("not one result for each id")
+var errResultCount = errors.New("expected one result for each ID")
 
 // parseResults parses the results and the included documents of a response. A null result becomes
 // nil. Missing and conflicted includes are dropped, so that loading them contacts the server.

@@ -96,7 +96,7 @@ func (s *Session) lookupEntity(doc any) (*entity, error) {
 func checkPointer(doc any) error {
 	v := reflect.ValueOf(doc)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
-		return &UsageError{fmt.Sprintf("a document of type %T", doc), "give a pointer to it that is not nil"}
+		return &UsageError{fmt.Sprintf("a document of type %T", doc), "pass a non-nil pointer"}
 	}
 	return nil
 }

@@ -179,7 +179,7 @@ func (s *Session) recordQuery(rql, index string) error {
 		name = allDocuments
 	case !isCollection:
 		return &UsageError{
-			"a query of the index " + index + " in a SnapshotSession", "a save cannot check what it was made of: query a collection",
+			"a query of the index " + index + " in a SnapshotSession", "a save cannot check the documents behind its results: query a collection",
 		}
 	}
 	s.snapshot.collections[name] = true

@@ -105,7 +105,7 @@ func (s *Session) fetchByPrefix(ctx context.Context, q PrefixQuery) ([]*rawDocum
 	results, _, err := parseResults(resp)
 	for _, d := range results {
 		if d == nil {
-			return nil, &AnswerError{resp.url, errors.New("a result that is null")}
+			return nil, &AnswerError{resp.url, errors.New("a result is null")}
 		}
 	}
 	return results, err
@@ -114,7 +114,7 @@ func (s *Session) fetchByPrefix(ctx context.Context, q PrefixQuery) ([]*rawDocum
 // call returns the request for the documents that q selects.
 func (q PrefixQuery) call() (*call, error) {
 	if q.Prefix == "" || q.Start < 0 || q.PageSize < 0 {
-		return nil, &UsageError{"PrefixQuery", "Prefix is not empty, Start and PageSize are not negative"}
+		return nil, &UsageError{"PrefixQuery", "Prefix must not be empty, and Start and PageSize must not be negative"}
 	}
 	size := q.PageSize
 	if size == 0 {
@@ -147,7 +147,7 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 	}
 	defer func() { _ = resp.stream.Close() }()
 	if !resp.found() {
-		yield(nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}})
+		yield(nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that does not exist", URL: resp.url}})
 		return nil
 	}
 	for d, err := range streamArray(resp, "Results", parseDocument) {
@@ -239,7 +239,7 @@ func expectDelim(dec *json.Decoder, want json.Delim) error {
 		return unexpectedEOF(err)
 	}
 	if got != want {
-		return fmt.Errorf("want %v, have %v", want, got)
+		return fmt.Errorf("expected %v, got %v", want, got)
 	}
 	return nil
 }

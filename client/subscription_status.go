@@ -62,7 +62,7 @@ func (s Subscriptions) Status(ctx context.Context, name string) (SubscriptionSta
 		return SubscriptionStatus{}, err
 	}
 	if len(list) != 1 {
-		return SubscriptionStatus{}, &AnswerError{"/subscriptions/status", errors.New("one name must have one result")}
+		return SubscriptionStatus{}, &AnswerError{"/subscriptions/status", errors.New("expected one result for one name")}
 	}
 	return list[0], nil
 }

@@ -272,13 +272,13 @@ func Points[T any](ctx context.Context, ts TimeSeries, from, to time.Time) iter.
 func floatFields(value any) ([]*float64, error) {
 	v := reflect.ValueOf(value).Elem()
 	if v.Kind() != reflect.Struct {
-		return nil, &UsageError{"values of type " + v.Type().String(), "a struct of float64 fields"}
+		return nil, &UsageError{"values of type " + v.Type().String(), "use a struct of float64 fields"}
 	}
 	fields := make([]*float64, 0, v.NumField())
 	for _, f := range v.Fields() {
 		p, ok := fieldPointer(f).(*float64)
 		if !ok {
-			return nil, &UsageError{"values of type " + v.Type().String(), "all its fields are exported and float64"}
+			return nil, &UsageError{"values of type " + v.Type().String(), "all its fields must be exported and of type float64"}
 		}
 		fields = append(fields, p)
 	}

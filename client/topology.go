@@ -33,7 +33,7 @@ func seedTopology(c Config) topology {
 // database did not exist when the store was opened.
 func (s *Store) ensureTopology(ctx context.Context) error {
 	if s.config.Database == "" {
-		return &UsageError{"Config.Database is empty", "documents are in a database: name one"}
+		return &UsageError{"Config.Database is empty", "set it to the name of a database"}
 	}
 	if s.nodes.topology().etag > 0 {
 		return nil
@@ -98,7 +98,7 @@ func (s *Store) fetchTopology(ctx context.Context, n node) (topology, error) {
 		t.nodes = append(t.nodes, node{url: strings.TrimRight(n.URL, "/"), tag: n.ClusterTag, database: n.Database, role: n.ServerRole})
 	}
 	if t.etag < 1 || len(t.nodes) == 0 {
-		return topology{}, &AnswerError{resp.url, errors.New("a topology without an etag or without nodes that can be used")}
+		return topology{}, &AnswerError{resp.url, errors.New("the topology has no etag or no usable nodes")}
 	}
 	return t, nil
 }

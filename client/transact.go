@@ -28,7 +28,7 @@ func (s *Store) Transact(ctx context.Context, work func(*Session) error) error {
 			return err
 		}
 		if attempt == transactAttemptsMax {
-			return fmt.Errorf("transaction tried %d times: %w", attempt, err)
+			return fmt.Errorf("transaction failed after %d attempts: %w", attempt, err)
 		}
 		if err := backOff(ctx, attempt); err != nil {
 			return err

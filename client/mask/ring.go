@@ -31,7 +31,7 @@ func NewSecret() []byte {
 
 // ErrInvalid is returned by [Ring.Unmask] for a string that was not produced with any key of the
 // ring. It deliberately gives no details, which could help an attacker.
-var ErrInvalid = errors.New("this is no masked id")
+var ErrInvalid = errors.New("not a valid masked ID")
 
 // A KeyError reports that the keys passed to [NewRing] are invalid. Version identifies the invalid
 // key, and is 0 if the number of keys is wrong. Want describes the problem.
@@ -46,7 +46,7 @@ func (e *KeyError) Error() string { return fmt.Sprintf("key %d: %s", e.Version, 
 type IDError struct{ Bytes int }
 
 func (e *IDError) Error() string {
-	return fmt.Sprintf("an id of %d bytes: masked ids have 1 to %d", e.Bytes, idBytesMax)
+	return fmt.Sprintf("the ID has %d bytes, but must have 1 to %d", e.Bytes, idBytesMax)
 }
 
 // A Ring is a set of keys. It masks with its newest key and unmasks with any of them, so a key can
@@ -66,7 +66,7 @@ type ringKey struct {
 // used for masking. Any error is a [*KeyError].
 func NewRing(keys ...Key) (*Ring, error) {
 	if len(keys) == 0 || len(keys) > keysMax {
-		return nil, &KeyError{Want: fmt.Sprintf("a ring has 1 to %d keys, not %d", keysMax, len(keys))}
+		return nil, &KeyError{Want: fmt.Sprintf("a ring must have 1 to %d keys, not %d", keysMax, len(keys))}
 	}
 	r := &Ring{}
 	seen := map[uint32]bool{}
@@ -79,7 +79,7 @@ func NewRing(keys ...Key) (*Ring, error) {
 			return nil, &KeyError{k.Version, fmt.Sprintf("a secret has %d bytes, not %d", SecretBytes, len(k.Secret))}
 		}
 		if bytes.Equal(k.Secret, make([]byte, SecretBytes)) {
-			return nil, &KeyError{k.Version, "its secret is nothing but zeros, as one that was never filled: NewSecret makes one"}
+			return nil, &KeyError{k.Version, "its secret is all zeros: create one with NewSecret"}
 		}
 		cipher, err := newSIV(k.Secret)
 		if err != nil {

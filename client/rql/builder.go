@@ -102,7 +102,7 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	if b.distinct {
 		selection += "distinct "
 		if len(b.columns) == 0 {
-			w.fail("Distinct without Select", "select the columns that are to differ")
+			w.fail("Distinct without Select", "select the columns that must be distinct")
 		}
 	}
 	writeList(w, selection, b.columns, Column.column)

@@ -26,7 +26,7 @@ type fragment func(*writer)
 // query.
 func (w *writer) write(f fragment) {
 	if f == nil {
-		w.fail("an empty part of a query", "begin with From, and make conditions, orders and columns with Field")
+		w.fail("an empty part of a query", "begin with From, and build conditions, orders and columns with Field")
 		return
 	}
 	f(w)
@@ -69,7 +69,7 @@ var nameEscaper = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\
 func quotedName(name string) fragment {
 	return func(w *writer) {
 		if name == "" || !utf8.ValidString(name) { // JSON encoding would silently alter invalid UTF-8
-			w.fail("the name "+strconv.Quote(name)+" in a query", "a name is valid UTF-8, and not empty")
+			w.fail("the name "+strconv.Quote(name)+" in a query", "a name must be valid UTF-8 and not empty")
 		}
 		w.text.WriteString("'" + nameEscaper.Replace(name) + "'")
 	}

@@ -46,7 +46,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
        rookery-bench regress [flags]  compare two builds in turn, and fail if the new one is slower
 
-Add -h after the word for its flags.
+Add -h after the command to see its flags.
 `
 
 func main() {
@@ -85,14 +85,14 @@ func run(args []string) error {
 	case "regress":
 		return runRegress(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
+	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
 		args[0])
 }
 
 func runEngine(args []string) error {
 	flags := flag.NewFlagSet("rookery-bench engine", flag.ExitOnError)
 	config := workload.Flags(flags)
-	profile := flags.String("cpuprofile", "", "file for a profile of the processor's time, for go tool pprof")
+	profile := flags.String("cpuprofile", "", "write a CPU profile for go tool pprof to this file")
 	var kind engineKind
 	flags.BoolVar(&kind.encrypted, "encrypted", false, "measure an encrypted environment")
 	flags.BoolVar(&kind.unmapped, "nomapping", false, "measure an environment that reads pages into memory, as 32-bit programs do")
@@ -136,7 +136,7 @@ func runGrowth(args []string) error {
 	defineServerFlags(flags, server, &subject)
 	var growth workload.Growth
 	flags.Uint64Var(&growth.From, "from", 100_000, "documents at the first measurement; each takes about 1.3 KB of memory and disk")
-	flags.Uint64Var(&growth.To, "to", 10_000_000, "documents at the last one; those between have ten times as many each")
+	flags.Uint64Var(&growth.To, "to", 10_000_000, "documents at the last measurement; each step multiplies the number by ten")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -152,8 +152,8 @@ func runGrowth(args []string) error {
 func runRegress(args []string) error {
 	flags := flag.NewFlagSet("rookery-bench regress", flag.ExitOnError)
 	config := workload.Flags(flags)
-	bin := flags.String("bin", "", "the server program to judge")
-	base := flags.String("base", "", "the one to compare it with")
+	bin := flags.String("bin", "", "the server binary to measure")
+	base := flags.String("base", "", "the server binary to compare it with")
 	duration := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -177,9 +177,9 @@ func runRegress(args []string) error {
 func defineServerFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")
-	flags.Func("args", "more arguments for it, with spaces between", func(text string) error {
+	flags.Func("args", "additional server arguments, separated by spaces", func(text string) error {
 		server.Args = strings.Fields(text)
 		return nil
 	})
-	flags.StringVar(subject, "subject", "rookery", "what the server is called in the figures")
+	flags.StringVar(subject, "subject", "rookery", "name of the server in the results")
 }

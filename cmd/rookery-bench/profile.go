@@ -15,7 +15,7 @@ func startProfile(name string) (stop func() error, err error) {
 	}
 	f, err := os.Create(name)
 	if err != nil {
-		return nil, fmt.Errorf("make the profile: %w", err)
+		return nil, fmt.Errorf("create the profile: %w", err)
 	}
 	if err := pprof.StartCPUProfile(f); err != nil {
 		return nil, errors.Join(fmt.Errorf("start the profile: %w", err), f.Close())

@@ -78,7 +78,7 @@ func upwardImports(files []sourceFile) []string {
 
 // parseLayers parses the text of layers.txt. A line is either "package: allowed allowed ..." or
 // "package: !forbidden !forbidden ...", and # starts a comment. An allowed name that ends in "/*"
-// stands for all packages below that directory.
+// matches all packages below that directory.
 func parseLayers(text string) (importRules, forbiddenDeps, error) {
 	rules, forbidden := importRules{}, forbiddenDeps{}
 	for i, line := range strings.Split(text, "\n") {

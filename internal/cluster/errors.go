@@ -30,7 +30,7 @@ type MovedError struct{}
 
 func (e *MovedError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *MovedError) Error() string { return "this node has joined another cluster: ask again" }
+func (e *MovedError) Error() string { return "this node has joined another cluster: try again" }
 
 // UncertainError reports a command that may or may not take effect. Every other error from Propose
 // means that the command had no effect and never will.
@@ -45,7 +45,7 @@ func (e *UncertainError) Kind() fault.Kind { return fault.Of(e.Cause) }
 func (e *UncertainError) Unwrap() error { return e.Cause }
 
 func (e *UncertainError) Error() string {
-	return fmt.Sprintf("the outcome of the cluster command %s is unknown: it may still take effect (%v); look whether it was done before you repeat it",
+	return fmt.Sprintf("the outcome of the cluster command %s is unknown: it may still take effect (%v); check whether it took effect before you repeat it",
 		e.Command, e.Cause)
 }
 

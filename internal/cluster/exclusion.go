@@ -199,7 +199,7 @@ func (c *Cluster) recordRemoval(req joinRequest) {
 func removedRefusal(tag string) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason:  fmt.Sprintf("node %s was removed from the cluster", tag),
-		Remedy:  "add it again if it shall take part",
+		Remedy:  "add it again to let it rejoin",
 		Removed: true,
 	}
 }

@@ -127,8 +127,8 @@ func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.I
 		return copyRefusal(from)
 	}
 	return &transport.RefusedError{
-		Reason: fmt.Sprintf("node %s is connected already, by an earlier start", from.Tag),
-		Remedy: "if it has just been restarted, this passes in a moment",
+		Reason: fmt.Sprintf("node %s is still connected from an earlier start", from.Tag),
+		Remedy: "if it has just been restarted, this resolves itself shortly",
 	}
 }
 

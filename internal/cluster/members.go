@@ -358,7 +358,7 @@ func (c *Cluster) probeNode(ctx context.Context, address string) (transport.Iden
 		}
 		return transport.Identity{}, &JoinError{
 			Node: address, Reason: fmt.Sprintf("no connection: %v", err),
-			Remedy: "check ServerUrl.Tcp there, and what lies between the nodes",
+			Remedy: "check ServerUrl.Tcp there, and the network between the nodes",
 		}
 	}
 	peer := conn.Peer
@@ -455,11 +455,11 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 		}
 	case len(st.Nodes) > 1:
 		return false, &JoinError{
-			Reason: "it is a node of another cluster, which has others", Remedy: "remove it there first", Forming: c.IsForming(),
+			Reason: "it belongs to another cluster that has other nodes", Remedy: "remove it there first", Forming: c.IsForming(),
 		}
 	case st.DatabaseCount() > 0:
 		return false, &JoinError{
-			Reason: fmt.Sprintf("it has %d databases, which the cluster knows nothing of", st.DatabaseCount()),
+			Reason: fmt.Sprintf("it has %d databases, which are unknown to the cluster", st.DatabaseCount()),
 			Remedy: "let the empty node join this one instead, or export the databases, delete them here, and import them later",
 		}
 	}

@@ -145,7 +145,7 @@ func (c *Cluster) admit(from transport.Identity) error {
 	case state.RecoveriesBehind:
 		return &transport.RefusedError{
 			Reason: fmt.Sprintf("the cluster lost its majority and was recovered without node %s", from.Tag), Behind: true,
-			Remedy: "restart that node with --join and the URL of a node that went on. It gets the databases " +
+			Remedy: "restart that node with --join and the URL of a node of the recovered cluster. It gets the databases " +
 				"from there, and keeps its own files in the directory Former",
 		}
 	case state.RecoveriesAhead:
@@ -156,7 +156,7 @@ func (c *Cluster) admit(from transport.Identity) error {
 	default:
 		return &transport.RefusedError{
 			Reason: fmt.Sprintf("the cluster was recovered on node %s and on node %s, each without the other", from.Tag, c.Tag()),
-			Remedy: "decide which one goes on, export what you need from the other one, and let that join with an empty data directory",
+			Remedy: "decide which one to keep, export what you need from the other one, and let that join with an empty data directory",
 		}
 	}
 	for _, n := range st.Removed {

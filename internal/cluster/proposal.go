@@ -98,7 +98,7 @@ func DecodeProposal(data []byte) (Proposal, error) {
 	case err != nil:
 		return Proposal{}, err
 	case !state.IsEncodableTime(header.At):
-		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", header.At)}
+		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v cannot be formatted in UTC", header.At)}
 	}
 	return Proposal{Command: cmd, RequestID: header.RequestID, At: header.At.UTC(), Ticket: header.Ticket, SealedFor: header.SealedFor}, nil
 }

@@ -88,7 +88,7 @@ func (r *recoverer) open(o Options, execute bool) (err error) {
 		r.batch.valueStore = r.valueStore
 	}
 	if !r.logStore.HasLog() {
-		return &RecoveryError{Reason: "the node knows nothing of a cluster yet: it has joined one, and never got its state"}
+		return &RecoveryError{Reason: "the node has joined a cluster, but never received its state"}
 	}
 	snap, err := r.logStore.Snapshot()
 	if err != nil {

@@ -91,7 +91,7 @@ func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error 
 		err = c.runOnLoopErr(ctx, func() error {
 			switch {
 			case c.snapshotTransferID != transferID:
-				return errors.New("another one has begun")
+				return errors.New("another transfer has started")
 			case kind == chunkKind:
 				return c.machine.valueStore.StageChunk(body)
 			case kind == endKind:

@@ -52,12 +52,12 @@ func encodeCounters(c *ChangeCounters) (recording.Kind, [][]byte) {
 func decodeCounters(fields [][]byte) (Command, error) {
 	const nameOff = 9
 	if len(fields) == 0 {
-		return nil, &recording.DecodeError{Reason: "counters of no document"}
+		return nil, &recording.DecodeError{Reason: "counter operations without a document ID"}
 	}
 	c := &ChangeCounters{ID: string(fields[0]), Ops: make([]counter.Op, 0, len(fields)-1)}
 	for _, f := range fields[1:] {
 		if len(f) < nameOff || counter.OpKind(f[0]) >= counter.Merge {
-			return nil, &recording.DecodeError{Reason: "an act on a counter that cannot be run again"}
+			return nil, &recording.DecodeError{Reason: "a counter operation cannot be replayed"}
 		}
 		c.Ops = append(c.Ops, counter.Op{
 			Kind: counter.OpKind(f[0]), Value: int64(binary.BigEndian.Uint64(f[1:])), Name: string(f[nameOff:]),

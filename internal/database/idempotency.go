@@ -138,7 +138,7 @@ func isOwnDocument(w *patch.Write, id string) bool {
 func (r *retryCheck) overtakenHazard(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.isUnknownChange) {
-		return "its document has a newer change from there"
+		return "its document has a newer change from that node"
 	}
 	return ""
 }

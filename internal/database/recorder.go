@@ -38,14 +38,14 @@ func (db *DB) StartRecording(name string) error {
 		return &RecordingStateError{Reason: "the database is encrypted, and a recording would show its documents"}
 	}
 	if db.recorder.Load() != nil {
-		return &RecordingStateError{Reason: "another recording goes on: stop it first"}
+		return &RecordingStateError{Reason: "another recording is in progress: stop it first"}
 	}
 	r, err := db.newRecorder(name)
 	if err != nil {
 		return err
 	}
 	if !db.recorder.CompareAndSwap(nil, r) {
-		return errors.Join(&RecordingStateError{Reason: "another recording goes on: stop it first"}, r.file.Close(),
+		return errors.Join(&RecordingStateError{Reason: "another recording is in progress: stop it first"}, r.file.Close(),
 			db.options.FS.Remove(r.path))
 	}
 	return nil
@@ -66,16 +66,16 @@ func isRecordingName(name string) bool {
 func (db *DB) newRecorder(name string) (*recorder, error) {
 	dir := path.Join(db.options.Dir, recordingsDirName)
 	if err := db.options.FS.MkdirAll(dir); err != nil {
-		return nil, fmt.Errorf("make the directory of recordings: %w", wrapDiskFull(err))
+		return nil, fmt.Errorf("create the directory of recordings: %w", wrapDiskFull(err))
 	}
 	r := &recorder{db: db, path: path.Join(dir, name), outOfOrder: map[uint64][]byte{}}
 	r.batchLeft.L = &r.mu
 	file, err := db.options.FS.Open(r.path, vfs.Write|vfs.Create|vfs.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
-		return nil, &RecordingStateError{Reason: fmt.Sprintf("there is a recording called %q", name)}
+		return nil, &RecordingStateError{Reason: fmt.Sprintf("a recording named %q already exists", name)}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make recording %q: %w", name, wrapDiskFull(err))
+		return nil, fmt.Errorf("create recording %q: %w", name, wrapDiskFull(err))
 	}
 	r.file = file
 	r.buf = recording.AppendHeader(nil, recording.Header{DatabaseID: db.id, Started: db.options.Now()})

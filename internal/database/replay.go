@@ -139,7 +139,7 @@ func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 	case recording.CopySeries:
 		cmd = decodeCopySeries(&f)
 	default:
-		return nil, &recording.DecodeError{Reason: "a command that cannot be run again"}
+		return nil, &recording.DecodeError{Reason: "a command cannot be replayed"}
 	}
 	if !f.isComplete() {
 		return nil, &recording.DecodeError{Reason: "a command with too few or too many fields"}
@@ -154,7 +154,7 @@ func (r *replayer) decodeBatch(fields [][]byte, at time.Time) (Command, error) {
 	b := &Batch{Commands: make([]Command, 0, len(fields))}
 	for _, field := range fields {
 		if len(field) == 0 || recording.Kind(field[0]) == recording.Batch {
-			return nil, &recording.DecodeError{Reason: "a batch with something that is no single command"}
+			return nil, &recording.DecodeError{Reason: "a batch has an element that is not a single command"}
 		}
 		if recording.Kind(field[0]) == recording.Other {
 			r.result.Skipped++

@@ -91,7 +91,7 @@ func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 		var e timeseries.Entry
 		const headerBytes = 9
 		if len(src) < headerBytes || len(src) < headerBytes+8*int(src[8])+1 {
-			return nil, &recording.DecodeError{Reason: "an entry of a time series that is cut off"}
+			return nil, &recording.DecodeError{Reason: "a time series entry is truncated"}
 		}
 		e.At, e.Values = timeseries.Instant(binary.BigEndian.Uint64(src)), make([]float64, src[8])
 		src = src[headerBytes:]
@@ -101,7 +101,7 @@ func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 		src = src[8*len(e.Values):]
 		n := int(src[0])
 		if len(src) < 1+n {
-			return nil, &recording.DecodeError{Reason: "a tag in a time series that is cut off"}
+			return nil, &recording.DecodeError{Reason: "a time series tag is truncated"}
 		}
 		e.Tag, src = string(src[1:1+n]), src[1+n:]
 		entries = append(entries, e)

@@ -31,7 +31,7 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 		return result, err
 	}
 	if _, err = s.awaitReplicaMap(ctx, result.Index); err != nil {
-		err = fmt.Errorf("%s is decided, but has not taken effect on this node yet: %w", cmd.Type(), err)
+		err = fmt.Errorf("%s is committed, but has not taken effect on this node yet: %w", cmd.Type(), err)
 	}
 	return result, err
 }

@@ -139,7 +139,7 @@ func (s *Server) moveReplicaAside(name string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("put database %s aside: %w", name, err)
+		return fmt.Errorf("move database %s aside: %w", name, err)
 	}
 	s.log.Info("moved files of deleted replica aside", "db", name, "dir", to)
 	return nil

@@ -55,7 +55,7 @@ func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time
 	s := &Server{fs: disk, layout: layout{root: c.DataDir}}
 	// a mistyped path must not create a new data directory
 	if _, err := disk.Stat(s.layout.databases()); err != nil {
-		return nil, nil, fmt.Errorf("%q is no data directory: %w", c.DataDir, err)
+		return nil, nil, fmt.Errorf("%q is not a data directory: %w", c.DataDir, err)
 	}
 	if err := s.lockDataDir(); err != nil {
 		return nil, nil, err

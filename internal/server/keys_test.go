@@ -297,7 +297,7 @@ func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	o := testOptions(disk)
-	if _, _, err := server.LockKeyring(o.Config, disk, nil, o.Now); err == nil || !strings.Contains(err.Error(), "no data directory") {
+	if _, _, err := server.LockKeyring(o.Config, disk, nil, o.Now); err == nil || !strings.Contains(err.Error(), "not a data directory") {
 		t.Errorf("LockKeyring() on a missing directory = %v, want an error that says so", err)
 	}
 	if len(disk.Files()) > 0 {

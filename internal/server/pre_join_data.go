@@ -66,16 +66,16 @@ func (s *Server) moveAllDatabasesAside() error {
 	}
 	to := path.Join(s.layout.former(), s.now().UTC().Format(formerDirLayout))
 	if err := s.fs.MkdirAll(to); err != nil {
-		return fmt.Errorf("put databases aside: %w", err)
+		return fmt.Errorf("move databases aside: %w", err)
 	}
 	for _, name := range names {
 		if err := s.fs.Rename(path.Join(s.layout.databases(), name), path.Join(to, name)); err != nil {
-			return fmt.Errorf("put database %s aside: %w", name, err)
+			return fmt.Errorf("move database %s aside: %w", name, err)
 		}
 	}
 	for _, dir := range []string{to, s.layout.former(), s.layout.root, s.layout.databases()} {
 		if err := s.fs.SyncDir(dir); err != nil {
-			return fmt.Errorf("put databases aside: %w", err)
+			return fmt.Errorf("move databases aside: %w", err)
 		}
 	}
 	s.log.Warn("moved aside database files from before the join", "dir", to)

@@ -117,7 +117,7 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	}
 	position, err := s.fetchPosition(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
 	if err != nil {
-		return fmt.Errorf("ask the mentor: %w", err)
+		return fmt.Errorf("get the mentor's position: %w", err)
 	}
 	// The entries of cluster-wide transactions reach this replica's known vector only when the
 	// mentor has nothing left to relay, which may never happen under continuous writes. ApplyUpTo

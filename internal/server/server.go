@@ -259,7 +259,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 
 func (s *Server) lockDataDir() error {
 	if err := s.fs.MkdirAll(s.layout.databases()); err != nil {
-		return fmt.Errorf("make data directory: %w", err)
+		return fmt.Errorf("create data directory: %w", err)
 	}
 	var err error
 	s.lock, err = s.fs.Lock(s.layout.lock())

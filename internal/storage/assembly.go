@@ -52,7 +52,7 @@ func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 func (a *Assembly) createFiles() error {
 	exists, err := fileExists(a.opts.FS, a.opts.path(dataName))
 	if exists {
-		return fmt.Errorf("the directory has one already: %w", fs.ErrExist)
+		return fmt.Errorf("the directory already has an environment: %w", fs.ErrExist)
 	}
 	if err == nil {
 		err = a.removeFiles()
@@ -79,7 +79,7 @@ func (a *Assembly) removeFiles() (err error) {
 // concurrently, but all of them must be written before any page of the next export.
 func (a *Assembly) WritePages(no PageNo, pages []byte) error {
 	if no < freespace.FirstPage || no > math.MaxInt64/pageBytes/2 || len(pages)%pageBytes != 0 {
-		return corruptPage(no, fmt.Errorf("%d bytes cannot be pages there", len(pages)))
+		return corruptPage(no, fmt.Errorf("%d bytes are not valid pages at that position", len(pages)))
 	}
 	if _, err := a.data.WriteAt(pages, int64(no)*pageBytes); err != nil {
 		return asDiskFull(fmt.Errorf("write %d bytes at page %d: %w", len(pages), no, err))

@@ -41,7 +41,7 @@ type structureState struct {
 	sections section.State
 }
 
-const errBadCatalogValue = corruption("the catalog has a value that makes no sense")
+const errBadCatalogValue = corruption("the catalog has an invalid value")
 
 func decodeStructure(value []byte) (s structureState, err error) {
 	if len(value) == 0 {

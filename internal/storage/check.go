@@ -112,12 +112,12 @@ func (c *checker) checkStructure(s structureState) {
 // markReached records that a run of pages belongs to the structure being checked.
 func (c *checker) markReached(no page.No, pages int) {
 	if no < freespace.FirstPage || no >= c.nextPage || PageNo(pages) > c.nextPage-no {
-		c.reportf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.nextPage)
+		c.reportf("pages %d to %d are outside the file, which has %d", no, no+PageNo(pages)-1, c.nextPage)
 		return
 	}
 	for i := no; i < no+PageNo(pages); i++ {
 		if c.isReached(i) {
-			c.reportf("page %d belongs to something else too", i)
+			c.reportf("page %d also belongs to another structure", i)
 		}
 		c.reached[i/64] |= 1 << (i % 64)
 	}
@@ -156,7 +156,7 @@ func (c *checker) checkLeaks(from, to PageNo) {
 	}
 	for no := from; no < to && !c.stopped; no++ {
 		if !c.isReached(no) {
-			c.reportf("page %d is marked as busy, but nothing leads to it", no)
+			c.reportf("page %d is marked as used, but is unreachable", no)
 		}
 	}
 }

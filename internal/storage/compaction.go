@@ -214,7 +214,7 @@ func (c *Compaction) shrinkTarget(pages int64) error {
 		return err
 	}
 	if err := truncateFile(opts.FS, opts.path(dataName), pages*pageBytes); err != nil {
-		return fmt.Errorf("cut data file: %w", err)
+		return fmt.Errorf("truncate data file: %w", err)
 	}
 	for _, dir := range []string{opts.journalDir(), opts.Dir, c.opts.Dir} {
 		if err := opts.FS.SyncDir(dir); err != nil {
@@ -260,7 +260,7 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 			"dir", c.opts.Dir, "commits", unshipped)
 	}
 	if err := finishSwap(&c.opts, marker); err != nil {
-		return CompactionResult{}, fmt.Errorf("%w; the next open goes on with it", asDiskFull(err))
+		return CompactionResult{}, fmt.Errorf("%w; the next open resumes it", asDiskFull(err))
 	}
 	bytesAfter, err := envBytes(&c.opts)
 	return CompactionResult{BytesBefore: c.bytesBefore, BytesAfter: bytesAfter, UnshippedCommits: unshipped}, err
@@ -315,4 +315,4 @@ func (e *Env) abort() error {
 	return e.Close()
 }
 
-var errAborted = errors.New("the copy is given up")
+var errAborted = errors.New("the copy was abandoned")

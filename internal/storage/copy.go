@@ -169,7 +169,7 @@ func (c *copier) copyBatch(p Part) (done bool, err error) {
 	}
 	defer from.Close()
 	if from.ID() != c.tx {
-		return false, &CopyError{Name: c.progress.Structure, Reason: "somebody wrote to the original meanwhile"}
+		return false, &CopyError{Name: c.progress.Structure, Reason: "the original was modified during the copy"}
 	}
 	var size int64
 	err = c.to.Update(func(to *WriteTx) error {
@@ -223,7 +223,7 @@ func (c *copier) compare() error {
 		case got == nil || got.kind != want.kind:
 			return &CopyError{Name: name, Reason: "it is missing"}
 		case got.entries() != want.entries() || got.fixed.ValueBytes != want.fixed.ValueBytes:
-			return &CopyError{Name: name, Reason: fmt.Sprintf("it has %d entries, the original says %d", got.entries(), want.entries())}
+			return &CopyError{Name: name, Reason: fmt.Sprintf("it has %d entries, but the original has %d", got.entries(), want.entries())}
 		}
 	}
 	return err

@@ -26,7 +26,7 @@ func (p *treePart) Copy(b *Batch) (done bool, err error) {
 	}
 	from, found := b.From.Tree(p.name)
 	if !found {
-		return false, &CopyError{Name: p.name, Reason: "the original is no tree"}
+		return false, &CopyError{Name: p.name, Reason: "the original is not a tree"}
 	}
 	c := from.Cursor()
 	for ok := p.resume(&c); ok; ok = c.Next() {
@@ -73,7 +73,7 @@ func (p *fixedTreePart) Entries(from Tx) uint64 {
 func (p *fixedTreePart) Copy(b *Batch) (done bool, err error) {
 	from, found := b.From.FixedTree(p.name)
 	if !found {
-		return false, &CopyError{Name: p.name, Reason: "the original is no fixed-size tree"}
+		return false, &CopyError{Name: p.name, Reason: "the original is not a fixed-size tree"}
 	}
 	to, err := b.To.WriteFixedTree(p.name, int(from.State().ValueBytes))
 	if err != nil {

@@ -67,7 +67,7 @@ func (e *Env) checkDataFileNotLost() error {
 	// Creation writes sequence numbers 1 and 2, so a higher one shows that the environment was
 	// used.
 	if last.sequence > uint64(len(headerNames)) {
-		return &CorruptError{File: dataName, Err: fmt.Errorf("the file is missing, headers tell of transaction %d", last.tx)}
+		return &CorruptError{File: dataName, Err: fmt.Errorf("the file is missing, but the headers record transaction %d", last.tx)}
 	}
 	return nil
 }

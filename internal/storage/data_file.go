@@ -43,7 +43,7 @@ type sealedRun struct {
 func openDataFile(file vfs.File, pages page.No, mapped bool) (*dataFile, error) {
 	size, err := file.Size()
 	if err != nil {
-		return nil, fmt.Errorf("look at data file: %w", err)
+		return nil, fmt.Errorf("stat data file: %w", err)
 	}
 	if size/pageBytes < int64(pages) {
 		return nil, &CorruptError{File: dataName, Err: fmt.Errorf("%d pages of %d are left", size/pageBytes, pages)}

@@ -17,7 +17,7 @@ import (
 // system cannot punch holes.
 func (c *Compaction) DiscardFreePages() error {
 	if err := c.source.discardFree(); err != nil {
-		return fmt.Errorf("give back free pages: %w", err)
+		return fmt.Errorf("discard free pages: %w", err)
 	}
 	return nil
 }

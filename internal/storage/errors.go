@@ -63,7 +63,7 @@ type ReaderTooOldError struct {
 func (*ReaderTooOldError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ReaderTooOldError) Error() string {
-	return fmt.Sprintf("page versions of %d bytes wait for a reader that is %v behind; the bound is %d bytes",
+	return fmt.Sprintf("page versions of %d bytes are retained for a reader that is %v behind; the limit is %d bytes",
 		e.HeldBytes, e.Age, e.BoundBytes)
 }
 
@@ -80,7 +80,7 @@ type ReadOnlyError struct{ Dir string }
 func (*ReadOnlyError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *ReadOnlyError) Error() string {
-	return fmt.Sprintf("environment %q is open to read only", e.Dir)
+	return fmt.Sprintf("environment %q is read-only", e.Dir)
 }
 
 // FailedError reports that the environment accepts no more writes, because its disk failed or holds
@@ -99,7 +99,7 @@ func (e *FailedError) Kind() fault.Kind {
 }
 
 func (e *FailedError) Error() string {
-	return fmt.Sprintf("environment %q takes no more writes: %v", e.Dir, e.Err)
+	return fmt.Sprintf("environment %q accepts no more writes: %v", e.Dir, e.Err)
 }
 
 func (e *FailedError) Unwrap() error { return e.Err }
@@ -158,7 +158,7 @@ type UnknownStructureError struct{ Name, StructureKind string }
 func (*UnknownStructureError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UnknownStructureError) Error() string {
-	return fmt.Sprintf("the %s %q is of no kind that can be copied here: it would be lost", e.StructureKind, e.Name)
+	return fmt.Sprintf("the %s %q has a kind that cannot be copied, so it would be lost", e.StructureKind, e.Name)
 }
 
 // CopyError reports that a copy differs from the original.

@@ -32,7 +32,7 @@ func (x *Export) withFlushPaused(fn func() error) error {
 		return err
 	}
 	if e.data.partialFlush {
-		return &DiskFullError{Err: fmt.Errorf("the data file waits for room: %w", vfs.ErrNoSpace)}
+		return &DiskFullError{Err: fmt.Errorf("the data file is waiting for disk space: %w", vfs.ErrNoSpace)}
 	}
 	x.window = x.window[:0] // the window may predate the last flush
 	return fn()

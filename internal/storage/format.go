@@ -109,24 +109,24 @@ func (c corruption) Error() string { return string(c) }
 // *NewerFormatError whose Dir is not set.
 func decodeHeader(b []byte) (header, error) {
 	if len(b) != headerBytes {
-		return header{}, corruption("not the length of a header")
+		return header{}, corruption("invalid header length")
 	}
 	if binary.LittleEndian.Uint64(b[magicOff:]) != headerMagic {
 		return header{}, corruption("not a header")
 	}
 	if xxh3.Hash(b[:checksumOff]) != binary.LittleEndian.Uint64(b[checksumOff:]) {
-		return header{}, corruption("the checksum does not agree")
+		return header{}, corruption("the checksum does not match")
 	}
 	version := binary.LittleEndian.Uint32(b[versionOff:])
 	if version > FormatVersion {
 		return header{}, &NewerFormatError{Found: version, Readable: FormatVersion}
 	}
 	if binary.LittleEndian.Uint32(b[pageSizeOff:]) != pageBytes || version == 0 {
-		return header{}, corruption("not a format that ever was")
+		return header{}, corruption("invalid format version")
 	}
 	catalog, _, err := btree.DecodeState(b[catalogOff:])
 	if err != nil {
-		return header{}, corruption("the state of the catalog makes no sense")
+		return header{}, corruption("the state of the catalog is invalid")
 	}
 	h := header{
 		version:  version,
@@ -147,7 +147,7 @@ func decodeHeader(b []byte) (header, error) {
 		mac:       [crypt.TagBytes]byte(b[headerMACOff:checksumOff]),
 	}
 	if (h.algorithm != 0) != (version > plainVersion) {
-		return header{}, corruption("the version does not agree with the encryption")
+		return header{}, corruption("the version does not match the encryption")
 	}
 	return h, nil
 }

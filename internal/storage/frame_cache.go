@@ -55,7 +55,7 @@ type PagesHeldError struct{ Bytes int64 }
 func (*PagesHeldError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *PagesHeldError) Error() string {
-	return fmt.Sprintf("transaction holds %d bytes of pages, all it may at once", e.Bytes)
+	return fmt.Sprintf("transaction holds %d bytes of pages, which is the limit", e.Bytes)
 }
 
 // page returns page no of v, or the overflow run that starts there; see fileView.page.

@@ -230,7 +230,7 @@ func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
 func (h *holdRegistry) enforceLimitLocked() {
 	limit := h.env.opts.HeldLogBytesMax
 	free, known := vfs.FreeBytes(h.rawFS, h.env.opts.Dir)
-	ended := h.endLocked("more of it waited than may be kept", func(hold *LogHold) bool {
+	ended := h.endLocked("the retained log exceeded its limit", func(hold *LogHold) bool {
 		retained := h.retainedBytesLocked(hold)
 		return retained > limit || known && retained > (retained+free)/heldSpaceDivisor
 	})

@@ -55,7 +55,7 @@ func appendHolds(dst []byte, f holdsFile) []byte {
 func decodeHolds(b []byte) (holdsFile, error) {
 	le, end := binary.LittleEndian, len(b)-8
 	if end < holdsHeaderBytes || le.Uint64(b) != holdsMagic || le.Uint64(b[end:]) != xxh3.Hash(b[:end]) {
-		return holdsFile{}, corruption("not a file of holds")
+		return holdsFile{}, corruption("not a holds file")
 	}
 	f := holdsFile{env: journal.EnvID(b[8:24]), last: TxID(le.Uint64(b[24:]))}
 	starts, rest := le.Uint32(b[32:]), b[holdsHeaderBytes:end]
@@ -70,7 +70,7 @@ func decodeHolds(b []byte) (holdsFile, error) {
 		f.holds, rest = append(f.holds, savedHold{string(rest[10:n]), TxID(le.Uint64(rest))}), rest[n:]
 	}
 	if starts > 0 || len(rest) > 0 {
-		return holdsFile{}, corruption("it ends early")
+		return holdsFile{}, corruption("it is truncated")
 	}
 	return f, nil
 }

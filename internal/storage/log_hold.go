@@ -70,7 +70,7 @@ func (e *Env) findInLog(p LogPoint) (journal.Start, error) {
 
 func checkSameHistory(at journal.Start, p LogPoint) error {
 	if at.Tx != uint64(p.Tx) || at.Hash != p.Hash {
-		return &LogGoneError{After: p, Diverged: true, Reason: "the database has another history, as after older files were put back"}
+		return &LogGoneError{After: p, Diverged: true, Reason: "the database has another history, for example because older files were restored"}
 	}
 	return nil
 }

@@ -161,7 +161,7 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 			synctest.Wait()
 		}
 		count := func(message string) int { return strings.Count(log.String(), message) }
-		const oldReaderWarning, memoryWarning = "old reader holds page versions", "page versions fill half"
+		const oldReaderWarning, memoryWarning = "old reader holds page versions", "page versions use half"
 
 		must(t, put(env, "a", "1"))
 		tx, err := env.Read()

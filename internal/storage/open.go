@@ -28,7 +28,7 @@ func Open(opts Options) (*Env, error) {
 	opts = opts.withDefaults()
 	if !opts.ReadOnly {
 		if err := opts.FS.MkdirAll(opts.journalDir()); err != nil {
-			return nil, fmt.Errorf("make directory of environment: %w", err)
+			return nil, fmt.Errorf("create environment directory: %w", err)
 		}
 	}
 	lock, err := opts.FS.Lock(opts.path(lockName))
@@ -152,7 +152,7 @@ func (e *Env) openCrypto() error {
 	images, err := doublewrite.Open(doublewrite.Options{
 		FS: e.opts.FS, Dir: e.opts.Dir, EnvID: e.id, ReadOnly: e.opts.ReadOnly,
 		NewerFormat: func(found, readable uint32) error {
-			return &NewerFormatError{Dir: e.opts.Dir, Part: "file of images", Found: found, Readable: readable}
+			return &NewerFormatError{Dir: e.opts.Dir, Part: "page image file", Found: found, Readable: readable}
 		},
 	})
 	if err != nil {

@@ -27,7 +27,7 @@ type Pending struct {
 	err     error
 }
 
-var errPanicked = errors.New("a panic while a commit was written")
+var errPanicked = errors.New("panic while writing a commit")
 
 // Wait blocks until the commit is durable and visible to readers, or returns the reason why it
 // failed; see WriteTx.Commit. It may be called any number of times, from any goroutine.

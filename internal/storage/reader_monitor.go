@@ -18,7 +18,7 @@ func (m *readerMonitor) check() {
 	switch {
 	case m.env.UnderMemoryPressure() && !m.warnedMemory:
 		m.warnedMemory = true
-		m.env.opts.Logger.Warn("page versions fill half of their memory", "dir", m.env.opts.Dir, "held_bytes", inUseBytes, "bound_bytes", limit,
+		m.env.opts.Logger.Warn("page versions use half of their memory limit", "dir", m.env.opts.Dir, "held_bytes", inUseBytes, "bound_bytes", limit,
 			"unflushed_bytes", m.env.unflushedBytes(), "tx", uint64(oldest.ID), "readers", oldest.Count,
 			"age", oldest.ReplacedAge.String(), "pages_held", oldest.PagesHeld)
 	case inUseBytes < limit/4:

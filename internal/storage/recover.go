@@ -127,7 +127,7 @@ type pageChecksum struct {
 func (r *recovery) apply(record journal.Record) error {
 	catalog, _, err := btree.DecodeState(record.State)
 	if err != nil {
-		return &journal.DecodeError{Reason: "the state of the catalog makes no sense"}
+		return &journal.DecodeError{Reason: "the state of the catalog is invalid"}
 	}
 	r.state = commitState{
 		tx: TxID(record.Tx), nextPage: PageNo(record.NextPage), catalog: catalog, hash: record.Hash, time: commitTime(record.State),
@@ -159,7 +159,7 @@ func (r *recovery) apply(record journal.Record) error {
 
 func (r *recovery) applyChange(c journal.Change) (err error) {
 	if c.Page == 0 || c.Page >= uint64(r.state.nextPage) || uint64(c.Pages) > uint64(r.state.nextPage)-c.Page {
-		return &journal.DecodeError{Reason: fmt.Sprintf("page %d lies outside of the file", c.Page)}
+		return &journal.DecodeError{Reason: fmt.Sprintf("page %d is outside the file", c.Page)}
 	}
 	no := PageNo(c.Page)
 	if c.Kind == journal.Free {
@@ -275,7 +275,7 @@ func (r *recovery) verify() error {
 	return nil
 }
 
-const errRecoveredHashMismatch = corruption("after recovery it is not what its last journal record says")
+const errRecoveredHashMismatch = corruption("after recovery, it does not match its last journal record")
 
 // publish publishes the recovered state as the first snapshot, which takes ownership of the pages.
 func (r *recovery) publish() {

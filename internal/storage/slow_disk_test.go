@@ -160,7 +160,7 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 		d.wantInstantRead()
 		d.wantSlow(0)
 		d.advance(5 * time.Second)
-		d.wantLogged(1, "disk operation hangs", "kind=JournalWrite", "file=journals/0000000000000000002.journal", "bytes=4096", "duration=")
+		d.wantLogged(1, "disk operation is stalled", "kind=JournalWrite", "file=journals/0000000000000000002.journal", "bytes=4096", "duration=")
 		d.wantSlow(1)
 		if running := d.env.IO().Running(); len(running) != 1 || !running[0].Slow || running[0].Kind != iometrics.JournalWrite {
 			t.Errorf("Running = %+v, want one slow journal write", running)
@@ -185,7 +185,7 @@ func TestSlowDisk_SyncBlocksNoReadsOrCommits(t *testing.T) {
 		d.delayFiles("data", true, 10*time.Second, nil)
 		sync := d.startBlocked(d.env.Sync)
 		d.advance(5 * time.Second)
-		d.wantLogged(1, "disk operation hangs", "kind=Sync", "file=data")
+		d.wantLogged(1, "disk operation is stalled", "kind=Sync", "file=data")
 		d.wantInstantRead()
 		before := time.Now()
 		must(t, put(d.env, "key", "beside the sync"))
@@ -207,7 +207,7 @@ func TestSlowDisk_FlushBlocksNoReadsOrCommits(t *testing.T) {
 		d.delayFiles("data", false, 4*time.Second, nil)
 		flush := d.startBlocked(d.env.Flush)
 		d.advance(3 * time.Second)
-		d.wantLogged(1, "disk operation hangs", "kind=DataWrite", "file=data")
+		d.wantLogged(1, "disk operation is stalled", "kind=DataWrite", "file=data")
 		d.wantInstantRead()
 		must(t, put(d.env, "key", "beside the flush"))
 		d.advance(time.Minute)
@@ -218,7 +218,7 @@ func TestSlowDisk_FlushBlocksNoReadsOrCommits(t *testing.T) {
 		if slow < 2 {
 			t.Errorf("%d slow operations, want at least 2", slow)
 		}
-		d.wantLogged(int(slow), "disk operation hangs")
+		d.wantLogged(int(slow), "disk operation is stalled")
 		d.wantLogged(0, "kind=Flush")
 	})
 }
@@ -262,7 +262,7 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 		d.delayFiles("data", true, 20*time.Second, errDisk)
 		sync := d.startBlocked(d.env.Sync)
 		d.advance(5 * time.Second)
-		d.wantLogged(1, "disk operation hangs", "kind=Sync", "file=data")
+		d.wantLogged(1, "disk operation is stalled", "kind=Sync", "file=data")
 		d.advance(16 * time.Second)
 		var failed *storage.FailedError
 		if err := <-sync; !errors.As(err, &failed) {
@@ -292,7 +292,7 @@ func TestSlowDisk_IsReportedDuringOpen(t *testing.T) {
 			return env.Close()
 		})
 		d.advance(3 * time.Second)
-		d.wantLogged(1, "disk operation hangs", "kind=JournalFill", "file=journals/making.new", "bytes=8192")
+		d.wantLogged(1, "disk operation is stalled", "kind=JournalFill", "file=journals/making.new", "bytes=8192")
 		d.advance(time.Hour)
 		must(t, <-opened)
 	})

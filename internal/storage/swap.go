@@ -138,7 +138,7 @@ func finishSwap(opts *Options, marker swapMarker) error {
 		return err
 	}
 	if h.env != marker.new {
-		return &CorruptError{File: swapName, Err: fmt.Errorf("the marker speaks of environment %x, the files are of %x", marker.new, h.env)}
+		return &CorruptError{File: swapName, Err: fmt.Errorf("the marker belongs to environment %x, but the files to %x", marker.new, h.env)}
 	}
 	return removeCompactionFiles(opts)
 }

@@ -62,11 +62,11 @@ func appendSwapMarker(dst []byte, m swapMarker) []byte {
 func decodeSwapMarker(b []byte) (swapMarker, error) {
 	switch {
 	case len(b) != swapBytes:
-		return swapMarker{}, corruption("not the length of a marker")
+		return swapMarker{}, corruption("invalid marker length")
 	case binary.LittleEndian.Uint64(b[swapMagicOff:]) != swapMagic:
 		return swapMarker{}, corruption("not a marker")
 	case xxh3.Hash(b[:swapChecksumOff]) != binary.LittleEndian.Uint64(b[swapChecksumOff:]):
-		return swapMarker{}, corruption("the checksum does not agree")
+		return swapMarker{}, corruption("the checksum does not match")
 	}
 	if version := binary.LittleEndian.Uint32(b[swapVersionOff:]); version > swapVersion {
 		return swapMarker{}, &NewerFormatError{Part: "compaction marker", Found: version, Readable: swapVersion}

@@ -78,7 +78,7 @@ func (l *slowIOLogger) check() {
 	hanging, ended := l.watch.Poll()
 	now := l.env.opts.Now()
 	for _, op := range hanging {
-		l.env.opts.Logger.Warn("disk operation hangs", "dir", l.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
+		l.env.opts.Logger.Warn("disk operation is stalled", "dir", l.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
 			"duration", now.Sub(op.Start).String(), "bytes", op.Bytes)
 	}
 	for _, e := range ended {

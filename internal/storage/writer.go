@@ -212,7 +212,7 @@ func (w *writer) supersede(old *buffer) {
 // checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
 func (w *writer) checkSize() error {
 	if changed := w.tableBytes - w.base.tableBytes; changed > w.env.opts.MaxUnflushedBytes {
-		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the bound", changed))
+		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the limit", changed))
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 
 				if encrypted {
 					n.createDatabase("Plain", 1, nil)
-					n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Collection": "Users", "Into": "Plain"}), "in clear")
+					n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Collection": "Users", "Into": "Plain"}), "stored unencrypted")
 				}
 				if left, _ := filepath.Glob(filepath.Join(n.dir, "BackupTemp", "browse-*")); len(left) > 0 {
 					t.Errorf("temporary files are left: %q", left)

@@ -159,7 +159,7 @@ forEachClient((client, newStore) => {
     const overflow = await add("1");
     assert.match(overflow.json.Type, /CounterOverflowException$/);
     assert.match((await add("0")).text, /"TotalValue":9223372036854775807[,}]/);
-    await assert.rejects(updateCounters(store, "users/1", (c) => c.increment("n", 1)), /64 bits/);
+    await assert.rejects(updateCounters(store, "users/1", (c) => c.increment("n", 1)), /64-bit/);
     await assert.rejects(updateCounters(store, "users/9", (c) => c.increment("n", 1)), (err) => err.name === "DocumentDoesNotExistException");
   });
 

@@ -251,7 +251,7 @@ func TestKey_RejectsInvalidArguments(t *testing.T) {
 	wantRejected([]string{"key", "print", "a", "b"}, "accepts 1 arg(s)")
 	wantRejected([]string{"key", "rotate", "--to"}, "--to needs a value")
 	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDirr=x"}, "DataDir")
-	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "no data directory")
+	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "not a data directory")
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
 		t.Errorf("the directory has the entries %v (error %v), want none, because key print must not create a data directory", entries, err)
 	}

@@ -122,7 +122,7 @@ func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, writeDone cha
 		readLatencies = append(readLatencies, measure(func() {
 			s.mustRequest(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "")
 		}))
-		if loggedAfter == 0 && strings.Contains(s.log(), "disk operation hangs") {
+		if loggedAfter == 0 && strings.Contains(s.log(), "disk operation is stalled") {
 			loggedAfter = time.Since(stallStart)
 		}
 		hints := s.mustRequest(t, "GET", "/databases/Peak/debug/performance-hints", "")

@@ -281,18 +281,18 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 }
 
 // Salvage can replace a destroyed page with a version from an old journal. Without headers, it
-// cannot know whether that version is the newest, so it lists the page as "perhaps outdated". With
+// cannot know whether that version is the newest, so it lists the page as "possibly outdated". With
 // seed 26, corruptOtherFiles destroys the headers.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 	db, got := corruptAndSalvage(t, 26, 0.1)
 	listed := 0
 	for _, p := range got.report.DamagedPages {
-		if strings.HasPrefix(p.Reason, "perhaps outdated") {
+		if strings.HasPrefix(p.Reason, "possibly outdated") {
 			listed++
 		}
 	}
 	if listed == 0 || len(db.Live) == 0 {
-		t.Error("no page is listed as perhaps outdated")
+		t.Error("no page is listed as possibly outdated")
 	}
 }
 
@@ -326,7 +326,7 @@ func TestRun_ReportsLostJournalTail(t *testing.T) {
 	}
 	removeJournals(t, db.Disk)
 	got := runSalvage(t, db.Disk)
-	if problems := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(problems, "the end is missing") {
+	if problems := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(problems, "the latest transactions are missing") {
 		t.Errorf("got %q, want a problem about the missing end", problems)
 	}
 	got.wantAllRecovered(t, db)

@@ -118,7 +118,7 @@ func TestExtensions_NewerCounterGroupWins(t *testing.T) {
 	check("", [][]byte{document, counterGroupRow("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
 	// Losses are reported.
 	check(`d: its counter "z" is lost`, [][]byte{document, counterGroupRow("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
-	check("d: it has counters or time series, but no version of the document", [][]byte{counterGroupRow("", 10, "a", 1)})
+	check("d: its counters or time series were not written, because no version of the document", [][]byte{counterGroupRow("", 10, "a", 1)})
 	check("", [][]byte{counterGroupRow("", 10, "a", -1)}) // all counters were deleted, and no document lists them
 }
 
@@ -145,5 +145,5 @@ func TestExtensions_NewerSegmentWins(t *testing.T) {
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "old", 10, 1, 1)}, entry1, entry2)
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "new", 30, 1, 1)}, entry1, entry2, "new at 1 by  is [1]")
 	check(`d: its time series "HR" is lost`, [][]byte{document})
-	check("d: it has counters or time series, but no version of the document", [][]byte{segmentRow(t, "HR", 10, 1, 1, 2)})
+	check("d: its counters or time series were not written, because no version of the document", [][]byte{segmentRow(t, "HR", 10, 1, 1, 2)})
 }

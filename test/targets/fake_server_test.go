@@ -28,7 +28,7 @@ func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container ob
 }
 
 // newDestinations returns S3 and Azure destinations for the server at url. Here and in other tests,
-// "hunter2" stands for a secret that must not appear in errors; see wantNoSecret.
+// "hunter2" represents a secret that must not appear in errors; see wantNoSecret.
 func newDestinations(url string) (bucket, container objstore.Destination) {
 	bucket.S3 = &objstore.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
 	container.Azure = &objstore.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}

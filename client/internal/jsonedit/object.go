@@ -25,7 +25,7 @@ func ParseObject(text []byte) (Object, error) {
 		return nil, err
 	}
 	if begin != json.Delim('{') {
-		return nil, fmt.Errorf("want a JSON object, have %v", begin)
+		return nil, fmt.Errorf("expected a JSON object, got %v", begin)
 	}
 	var o Object
 	for dec.More() {

@@ -24,7 +24,7 @@ func Borrow(source io.Reader, abort func()) *BorrowedReader {
 	return &BorrowedReader{source: source, abort: abort}
 }
 
-var errReaderReleased = errors.New("the request is over")
+var errReaderReleased = errors.New("the request has ended")
 
 // Read reads from the borrowed reader, or fails after Release.
 func (b *BorrowedReader) Read(p []byte) (int, error) {

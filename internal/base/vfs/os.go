@@ -30,7 +30,7 @@ func (s osFS) MkdirAll(dir string) error {
 		return nil
 	}
 	if err == nil {
-		return fmt.Errorf("make directory %q: %w: a file is in its place", dir, os.ErrExist)
+		return fmt.Errorf("create directory %q: %w: a file is in its place", dir, os.ErrExist)
 	}
 	if !errors.Is(err, os.ErrNotExist) {
 		return osError(err)

@@ -57,7 +57,7 @@ type message struct {
 // MessageError reports a malformed gossip message, or one in an unknown format.
 type MessageError struct{ Reason string }
 
-func (e *MessageError) Error() string { return "message about peers: " + e.Reason }
+func (e *MessageError) Error() string { return "invalid gossip message: " + e.Reason }
 
 func (m *message) encode() []byte {
 	size := 16 + digestEntryBytesMax*len(m.versions)
@@ -103,7 +103,7 @@ func decodeMessage(b []byte) (m message, err error) {
 	for n := r.count(digestEntryBytesMin + 2); n > 0 && !r.truncated; n-- {
 		u := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
 		if u.payload = r.take(r.count(1)); len(u.payload) > PayloadBytesMax {
-			return message{}, &MessageError{Reason: fmt.Sprintf("a text has %d bytes", len(u.payload))}
+			return message{}, &MessageError{Reason: fmt.Sprintf("a string has %d bytes", len(u.payload))}
 		}
 		m.updates = append(m.updates, u)
 	}

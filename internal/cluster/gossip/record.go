@@ -109,7 +109,7 @@ const (
 // RecordError reports a record that this node cannot decode.
 type RecordError struct{ Reason string }
 
-func (e *RecordError) Error() string { return "what a node says of itself: " + e.Reason }
+func (e *RecordError) Error() string { return "invalid node status: " + e.Reason }
 
 // Encode returns the record as a payload for Table.Round. It keeps at most problemsMax problems and
 // catchUpsMax entries of CatchingUp, and truncates long strings. Databases that still do not fit in

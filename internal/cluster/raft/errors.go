@@ -15,9 +15,9 @@ func (e *NoLeaderError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NoLeaderError) Error() string {
 	if e.Superseded {
-		return "the cluster changed its leader before this was decided: nothing was changed; try again"
+		return "the cluster changed its leader before this was committed: nothing was changed; try again"
 	}
-	return "this node finds no leader of the cluster, which needs a majority of the nodes: nothing was changed; try again, or ask another node"
+	return "this node finds no leader of the cluster, which needs a majority of the nodes: nothing was changed; try again, or use another node"
 }
 
 // ConfChangePendingError reports a configuration change that was not accepted, because only one can
@@ -37,7 +37,7 @@ type LibraryError struct{ Text string }
 func (e *LibraryError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *LibraryError) Error() string {
-	return fmt.Sprintf("the log of the cluster cannot be continued: it is not what this node had confirmed to others (%s). "+
+	return fmt.Sprintf("the log of the cluster cannot be continued: it differs from what this node has acknowledged to other nodes (%s). "+
 		"Its end was lost, or the data directory is an old copy. Run 'rookery cluster remove URL TAG' with the "+
 		"URL of another node and the tag of this one, and restart this node with --join",
 		e.Text)

@@ -219,16 +219,16 @@ func (l *Log) receive(message []byte) error {
 		return err
 	}
 	if m.GetTo() != l.id {
-		return errors.New("it is for the node that this one was in another cluster")
+		return errors.New("it is addressed to this node's identity in a former cluster")
 	}
 	if m.GetType() == raftpb.MsgSnap {
-		return errors.New("it is a snapshot, which lacks the rows of values")
+		return errors.New("it is a snapshot without the stored values")
 	}
 	if m.GetType() == raftpb.MsgHeartbeatResp {
 		l.diskStall.lastResponder = m.GetFrom()
 	}
 	if l.declinesLeadership(m) {
-		return errors.New("it asks this node to lead, whose disk hangs")
+		return errors.New("it transfers leadership to this node, whose disk is stalled")
 	}
 	l.detectTransfer(m)
 	return l.node.Step(m)

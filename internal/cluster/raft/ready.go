@@ -156,7 +156,7 @@ func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, erro
 		}
 		if err := proto.Unmarshal(e.GetData(), change); err != nil {
 			return nil, nil, &raftstore.CorruptError{
-				What: fmt.Sprintf("entry %d", e.GetIndex()), Reason: "is no change of members: " + err.Error(),
+				What: fmt.Sprintf("entry %d", e.GetIndex()), Reason: "is not a membership change: " + err.Error(),
 			}
 		}
 		entries[i].Data, entries[i].IsConfChange = change.GetContext(), true

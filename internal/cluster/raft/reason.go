@@ -69,7 +69,7 @@ func (l *Log) announceStepDown(reason Reason) {
 // is for the current term.
 func (l *Log) receiveAnnouncement(message []byte) error {
 	if len(message) != stepDownNoticeBytes || int(message[stepDownNoticeBytes-1]) >= len(announcedReasons) {
-		return errors.New("it names no reason for a leader to leave")
+		return errors.New("it has no valid reason for the leader to step down")
 	}
 	if binary.BigEndian.Uint64(message[1:]) == l.node.BasicStatus().GetTerm() {
 		l.expectReason(announcedReasons[message[stepDownNoticeBytes-1]])

@@ -81,7 +81,7 @@ func (l *Log) InstallSnapshot(message []byte) (err error) {
 		return fmt.Errorf("read a snapshot: %w", err)
 	}
 	if m.GetType() != raftpb.MsgSnap || m.GetTo() != l.id || raft.IsEmptySnap(m.GetSnapshot()) {
-		return fmt.Errorf("a message of type %s is no snapshot for this node", m.GetType())
+		return fmt.Errorf("a message of type %s is not a snapshot for this node", m.GetType())
 	}
 	return l.node.Step(m)
 }

@@ -46,7 +46,7 @@ func appendForwardMessage(dst []byte, m forwardMessage) []byte {
 // decodeForwardMessage decodes a forwardMessage. Its data points into b.
 func decodeForwardMessage(b []byte) (m forwardMessage, err error) {
 	if len(b) < forwardDataOff || b[0] != forwardedProposal && (b[0] != forwardAck || len(b) > forwardDataOff) {
-		return m, fmt.Errorf("a message of %d bytes is none", len(b))
+		return m, fmt.Errorf("invalid message of %d bytes", len(b))
 	}
 	m.kind = b[0]
 	for i, n := range []*uint64{&m.from, &m.session, &m.term, &m.seq} {

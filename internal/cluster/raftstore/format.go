@@ -41,7 +41,7 @@ func appendKey(dst []byte, index uint64) []byte { return binary.BigEndian.Append
 
 func decodeKey(b []byte) (uint64, error) {
 	if len(b) != 8 {
-		return 0, &CorruptError{What: "log", Reason: "has a key that is no index"}
+		return 0, &CorruptError{What: "log", Reason: "has a key that is not an index"}
 	}
 	return binary.BigEndian.Uint64(b), nil
 }

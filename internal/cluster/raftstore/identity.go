@@ -49,7 +49,7 @@ func decodeIdentity(b []byte) (id Identity, err error) {
 		return id, &CorruptError{What: "identity", Reason: err.Error()}
 	}
 	if id.RaftID == 0 || id.Tag == "" {
-		return id, &CorruptError{What: "identity", Reason: "lacks the tag or the Raft id"}
+		return id, &CorruptError{What: "identity", Reason: "lacks the tag or the Raft ID"}
 	}
 	return id, nil
 }

@@ -23,7 +23,7 @@ func (s *Store) Incarnations() (incarnations map[uint64]Incarnation, err error) 
 			return err
 		}
 		if err := json.Unmarshal(b, &incarnations); err != nil {
-			return &CorruptError{What: "starts of other nodes", Reason: err.Error()}
+			return &CorruptError{What: "incarnations of other nodes", Reason: err.Error()}
 		}
 		return nil
 	})

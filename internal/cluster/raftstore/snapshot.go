@@ -110,7 +110,7 @@ func (s *Store) RaiseCommit(index uint64) error {
 		return nil
 	}
 	if index > s.lastIndex {
-		return &CorruptError{What: "log", Reason: fmt.Sprintf("ends at %d, and entry %d was decided", s.lastIndex, index)}
+		return &CorruptError{What: "log", Reason: fmt.Sprintf("ends at %d, but entry %d was committed", s.lastIndex, index)}
 	}
 	next := *s
 	if err := s.env.Update(func(tx *storage.WriteTx) error { return next.raiseCommit(tx, index) }); err != nil {

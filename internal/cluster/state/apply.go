@@ -234,7 +234,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if r.encrypted != nil && *r.encrypted != cmd.Encrypted {
-		return nil, nil, &InvalidCommandError{Field: "Record.Encrypted", Reason: "does not agree with how the database would be kept"}
+		return nil, nil, &InvalidCommandError{Field: "Record.Encrypted", Reason: "does not match how the database would be stored"}
 	}
 	members, err := s.chooseMembers(r.members, cmd.ReplicationFactor, cmd.Prefer)
 	if err != nil {
@@ -274,7 +274,7 @@ func (s *State) chooseMembers(requested []string, replicationFactor int, preferr
 			return nil, &NodeMissingError{Tag: tag}
 		}
 		if slices.Contains(requested[:i], tag) {
-			return nil, &InvalidCommandError{Field: "Record.Topology", Reason: fmt.Sprintf("member %s stands there twice", tag)}
+			return nil, &InvalidCommandError{Field: "Record.Topology", Reason: fmt.Sprintf("member %s is listed twice", tag)}
 		}
 	}
 	if len(requested) > 0 {
@@ -283,7 +283,7 @@ func (s *State) chooseMembers(requested []string, replicationFactor int, preferr
 	replicationFactor = max(replicationFactor, 1)
 	if replicationFactor > len(s.Nodes) {
 		return nil, &InvalidCommandError{
-			Field: "replicationFactor", Reason: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", replicationFactor, len(s.Nodes)),
+			Field: "replicationFactor", Reason: fmt.Sprintf("%d replicas need as many nodes, but the cluster has %d", replicationFactor, len(s.Nodes)),
 		}
 	}
 	replicaCounts := map[string]int{}
@@ -330,7 +330,7 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	}
 	if r.encrypted != nil && *r.encrypted != d.Encrypted {
 		return nil, nil, &InvalidCommandError{
-			Field: "Record.Encrypted", Reason: "cannot be changed; make a new database that is encrypted, or is not, and copy the documents",
+			Field: "Record.Encrypted", Reason: "cannot be changed; create a new database with or without encryption, and copy the documents",
 		}
 	}
 	if d, err = d.withRecord(e, r); err != nil {
@@ -547,7 +547,7 @@ func (s *State) findAll(names []string) ([]*Database, error) {
 
 func checkNameCount(names []string) error {
 	if len(names) == 0 || len(names) > namesMax {
-		return &InvalidCommandError{Field: "DatabaseNames", Reason: fmt.Sprintf("has %d names; 1 to %d are possible", len(names), namesMax)}
+		return &InvalidCommandError{Field: "DatabaseNames", Reason: fmt.Sprintf("has %d names, but must have 1 to %d", len(names), namesMax)}
 	}
 	return nil
 }

@@ -160,11 +160,11 @@ func (stored *storedState) toState() (*State, error) {
 		ServerWideReplications: stored.Replications,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
-		return nil, errors.New("it has no nodes or no cluster id")
+		return nil, errors.New("it has no nodes or no cluster ID")
 	}
 	for _, n := range s.Nodes {
 		if !validTag(n.Tag) {
-			return nil, fmt.Errorf("node tag %q is none", n.Tag)
+			return nil, fmt.Errorf("node tag %q is invalid", n.Tag)
 		}
 		if !IsEncodableTime(n.AwaySince) {
 			return nil, fmt.Errorf("node %s has a time out of range", n.Tag)
@@ -185,7 +185,7 @@ func (stored *storedState) toState() (*State, error) {
 			return nil, err
 		}
 		if _, ok := s.databases[Key(d.Name)]; ok {
-			return nil, fmt.Errorf("database %q stands there twice", d.Name)
+			return nil, fmt.Errorf("database %q is listed twice", d.Name)
 		}
 		s.databases[Key(d.Name)] = d
 	}
@@ -212,7 +212,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 		return nil, err
 	}
 	if !validDatabaseID(stored.ID) || !stored.LockMode.valid() {
-		return nil, fmt.Errorf("database %q has the id %q and the lock mode %q", stored.Name, stored.ID, stored.LockMode)
+		return nil, fmt.Errorf("database %q has the ID %q and the lock mode %q", stored.Name, stored.ID, stored.LockMode)
 	}
 	if !IsEncodableTime(stored.Topology.Stamp.At) || !IsEncodableTime(stored.Topology.NodesModifiedAt) {
 		return nil, fmt.Errorf("database %q has times out of range", stored.Name)
@@ -220,7 +220,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 	switch stored.Deletion {
 	case NotDeleting, SoftDelete, HardDelete:
 	default:
-		return nil, fmt.Errorf("database %q has the deletion %q", stored.Name, stored.Deletion)
+		return nil, fmt.Errorf("database %q has the invalid deletion state %q", stored.Name, stored.Deletion)
 	}
 	opaque, err := parseObject(stored.Rest)
 	if err = cmp.Or(err, stored.Restore.check(), stored.sortAndCheckTasks()); err != nil {

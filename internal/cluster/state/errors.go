@@ -125,7 +125,7 @@ func (e *ReplicaExistsError) Error() string {
 	case e.Tag == "":
 		return fmt.Sprintf("database %q already exists on all the nodes of the cluster", e.Name)
 	case e.Leaves:
-		return fmt.Sprintf("node %s is still deleting its copy of database %q: try again later", e.Tag, e.Name)
+		return fmt.Sprintf("node %s is still deleting its replica of database %q: try again later", e.Tag, e.Name)
 	}
 	return fmt.Sprintf("database %q already exists on node %s", e.Name, e.Tag)
 }

@@ -41,7 +41,7 @@ type property struct {
 func parseObject(text json.RawMessage) ([]property, error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	if token, err := dec.Token(); err != nil || token != json.Delim('{') {
-		return nil, errors.New("want a JSON object")
+		return nil, errors.New("expected a JSON object")
 	}
 	var properties []property
 	seen := map[string]bool{}
@@ -52,10 +52,10 @@ func parseObject(text json.RawMessage) ([]property, error) {
 		}
 		name, ok := token.(string)
 		if !ok {
-			return nil, errors.New("want the name of a member")
+			return nil, errors.New("expected a property name")
 		}
 		if seen[name] {
-			return nil, fmt.Errorf("member %q stands there twice", name)
+			return nil, fmt.Errorf("property %q occurs twice", name)
 		}
 		seen[name] = true
 		var raw json.RawMessage

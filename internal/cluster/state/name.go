@@ -23,7 +23,7 @@ func ValidateName(name string) error {
 	case strings.HasSuffix(name, "."):
 		return invalid("ends with a dot")
 	case strings.TrimSpace(name) != name:
-		return invalid("begins or ends with a blank")
+		return invalid("begins or ends with a space")
 	case isReservedDeviceName(name):
 		return invalid("is the name of a device on some systems")
 	}

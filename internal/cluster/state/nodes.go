@@ -92,7 +92,7 @@ func (s *State) withNode(e Entry, node Node) *State {
 
 func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	if cmd.RaftID == 0 || cmd.Instance == "" || cmd.Address == "" {
-		return nil, nil, &InvalidCommandError{Field: "Node", Reason: "lacks its Raft id, instance or address"}
+		return nil, nil, &InvalidCommandError{Field: "Node", Reason: "lacks its Raft ID, instance or address"}
 	}
 	if err := checkAddresses(cmd.URL, cmd.Address); err != nil {
 		return nil, nil, err
@@ -162,9 +162,9 @@ func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	}
 	switch {
 	case cmd.Role != Member && cmd.Role != Watcher && cmd.Role != Promotable:
-		return nil, nil, &InvalidCommandError{Field: "Role", Reason: fmt.Sprintf("%q is none", cmd.Role)}
+		return nil, nil, &InvalidCommandError{Field: "Role", Reason: fmt.Sprintf("%q is invalid", cmd.Role)}
 	case cmd.Role != Member && s.countVotersExcept(cmd.Tag) == 0:
-		return nil, nil, &InvalidCommandError{Field: "Role", Reason: "node " + cmd.Tag + " is the last one that votes"}
+		return nil, nil, &InvalidCommandError{Field: "Role", Reason: "node " + cmd.Tag + " is the last voting node"}
 	}
 	node := s.Nodes[i]
 	node.Role = cmd.Role
@@ -177,7 +177,7 @@ func (s *State) removeNode(e Entry, cmd RemoveNode) (*State, []Outcome, error) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
 	if s.countVotersExcept(cmd.Tag) == 0 {
-		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: "node " + cmd.Tag + " is the last one that votes"}
+		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: "node " + cmd.Tag + " is the last voting node"}
 	}
 	next := *s
 	next.Nodes = slices.Delete(slices.Clone(s.Nodes), i, i+1)

@@ -49,7 +49,7 @@ func TestRecover_LeavesOneNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []state.Outcome{{Name: "There", Done: true, Reason: "had no copy on another node"}, {Name: "Gone", Done: true}}
+	want := []state.Outcome{{Name: "There", Done: true, Reason: "had no replica on another node"}, {Name: "Gone", Done: true}}
 	if diff := cmp.Diff(want, outcomes); diff != "" {
 		t.Error(diff)
 	}

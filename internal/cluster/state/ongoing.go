@@ -123,7 +123,7 @@ func findFirst[T any](list []T, match func(T) bool) (found T, ok bool) {
 func (t *OngoingTask) Check() error {
 	switch kind, ok := FindOngoingKind(t.Kind); {
 	case !ok || kind.Name != t.Kind:
-		return &InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is no kind of ongoing task", t.Kind)}
+		return &InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is not a kind of ongoing task", t.Kind)}
 	case kind.ConnectionType != t.ConnectionString.Type || (kind.ConnectionType == "") != (t.ConnectionString.Name == ""):
 		return &InvalidCommandError{
 			Field: "ConnectionStringName", Reason: fmt.Sprintf("must name a connection string of type %q", kind.ConnectionType),

@@ -125,7 +125,7 @@ func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int
 	switch {
 	case size > allOngoingBytesMax:
 		return t, &InvalidCommandError{
-			Field: "Definition", Reason: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax),
+			Field: "Definition", Reason: fmt.Sprintf("would make the definitions of all ongoing tasks exceed %d bytes", allOngoingBytesMax),
 		}
 	case t.Key == 0 && len(existing) >= countMax:
 		return t, &InvalidCommandError{Field: "Task", Reason: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}

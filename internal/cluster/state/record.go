@@ -156,7 +156,7 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 	for _, p := range properties {
 		switch p.value[0] {
 		case '{', '[':
-			return nil, fmt.Errorf("setting %q is not a text", p.name)
+			return nil, fmt.Errorf("setting %q is not a string", p.name)
 		case '"':
 			var s string
 			if err := json.Unmarshal(p.value, &s); err != nil {

@@ -100,7 +100,7 @@ func (s *State) withoutReplicas(e Entry, tag string) (*State, []Outcome) {
 		result = result.withoutDatabase(d.Name)
 		outcome := Outcome{Name: d.Name, Done: true}
 		if d.Deletion == NotDeleting {
-			outcome.Reason = "had no copy on another node"
+			outcome.Reason = "had no replica on another node"
 		}
 		outcomes = append(outcomes, outcome)
 	}

@@ -62,7 +62,7 @@ func (Regroup) ClusterVersion() int { return ObserverVersion }
 func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 	if len(cmd.Changes) > ChangesMax {
 		return nil, nil, &InvalidCommandError{
-			Field: "Changes", Reason: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax),
+			Field: "Changes", Reason: fmt.Sprintf("has %d elements, but the limit is %d", len(cmd.Changes), ChangesMax),
 		}
 	}
 	next, outcomes := s, make([]Outcome, len(cmd.Changes))

@@ -112,5 +112,5 @@ type SecurityConflictError struct{ Of, Name string }
 func (e *SecurityConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *SecurityConflictError) Error() string {
-	return fmt.Sprintf("%s %q was created or changed by somebody else in the meantime", e.Of, e.Name)
+	return fmt.Sprintf("%s %q was created or changed by another request in the meantime", e.Of, e.Name)
 }

@@ -60,7 +60,7 @@ func (e *RefusedError) Error() string {
 
 // UnknownNode returns the error for a node whose address is not known.
 func UnknownNode(raftID uint64) error {
-	return fault.Errorf(fault.Unavailable, "no address is known of the node with the Raft id %x", raftID)
+	return fault.Errorf(fault.Unavailable, "no address is known for the node with the Raft ID %x", raftID)
 }
 
 // ClosedError reports a call after Close.

@@ -75,11 +75,11 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		more := header[frameFlagsOff] == flagMore
 		switch {
 		case size > frameBodyMax || header[frameFlagsOff] > flagMore || header[frameZeroOff] != 0 || header[frameZeroOff+1] != 0:
-			return 0, dst, invalidFrame("its head is % x", header[:frameChecksumOff])
+			return 0, dst, invalidFrame("its header is % x", header[:frameChecksumOff])
 		case more && size == 0:
-			return 0, dst, invalidFrame("it is empty, and says that more follows")
+			return 0, dst, invalidFrame("it is empty, but marked as continued")
 		case !first && header[frameKindOff] != kind:
-			return 0, dst, invalidFrame("another message began in the middle of one")
+			return 0, dst, invalidFrame("a new message started before the previous one ended")
 		case len(dst)+size > bytesMax:
 			return 0, dst, &MessageTooLargeError{Bytes: len(dst) + size}
 		}

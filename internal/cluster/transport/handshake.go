@@ -115,10 +115,10 @@ func readHandshake(r io.Reader, v any) error {
 		return err
 	}
 	if kind != kindHandshake {
-		return invalidFrame("it is no greeting")
+		return invalidFrame("it is not a handshake message")
 	}
 	if err := json.Unmarshal(encoded, v); err != nil {
-		return invalidFrame("its greeting cannot be read: %v", err)
+		return invalidFrame("its handshake message is invalid: %v", err)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (req *handshakeRequest) check(self Identity, isOpenService bool) *RefusedEr
 			Remedy: "a node of another cluster has to join first", foreign: true,
 		}
 	case req.To != 0 && req.To != self.RaftID:
-		return &RefusedError{Reason: fmt.Sprintf("the node that is wanted is not here: this is node %s", self.Tag)}
+		return &RefusedError{Reason: fmt.Sprintf("the requested node is not at this address: this is node %s", self.Tag)}
 	case req.From.RaftID == self.RaftID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node claims to be node %s, which is this one", self.Tag),
@@ -171,7 +171,7 @@ func (resp *handshakeResponse) check(self Identity, to uint64, address string) *
 	case resp.Version < versionMin || resp.Version > versionMax:
 		return &RefusedError{Reason: fmt.Sprintf("%s speaks version %d of the protocol", address, resp.Version)}
 	case to != 0 && resp.From.RaftID != to:
-		return &RefusedError{Reason: fmt.Sprintf("at %s is node %s, not the one that was expected", address, resp.From.Tag)}
+		return &RefusedError{Reason: fmt.Sprintf("the node at %s is %s, not the expected one", address, resp.From.Tag)}
 	}
 	return nil
 }

@@ -305,7 +305,7 @@ func (e *Endpoint) readKeepalives(l *lane, c *Conn) error {
 			return err
 		}
 		if kind != kindKeepalive {
-			return invalidFrame("nothing was asked for")
+			return invalidFrame("unexpected message")
 		}
 		l.updateState(func(s *PeerState) { s.LastReply = e.options.Now() })
 		l.peer.recordKeepalive(e.options.Now())

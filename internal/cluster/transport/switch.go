@@ -112,7 +112,7 @@ type switchConn struct {
 	lost atomic.Bool
 }
 
-var errDataLost = errors.New("the connection has lost something while its link was cut")
+var errDataLost = errors.New("the connection lost data while its link was cut")
 
 // markLost records that data was dropped, and closes the connection when the link heals. Nothing
 // retransmits the data, so a sender that waits for a response would otherwise block until a

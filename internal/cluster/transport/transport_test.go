@@ -206,7 +206,7 @@ func TestDial_ReportsRefusalOnBothSides(t *testing.T) {
 		t.Helper()
 		b := startNode(t, id, map[uint64]string{1: a.address, 2: a.address}, tune)
 		to := uint64(1)
-		if want == "not the one" || strings.HasPrefix(want, "the node that is wanted") {
+		if want == "not the one" || strings.HasPrefix(want, "the requested node") {
 			to = 2
 		}
 		_, err := b.Dial(t.Context(), to, service)
@@ -218,7 +218,7 @@ func TestDial_ReportsRefusalOnBothSides(t *testing.T) {
 	wantRefused(3, "echo", "belongs to cluster two", func(_ *transport.Options, self *transport.Identity) { self.ClusterID = "two" })
 	wantRefused(3, "echo", "leads back to the node itself", func(_ *transport.Options, self *transport.Identity) { self.Instance = "instance 1" })
 	wantRefused(1, "echo", "claims to be node A", func(_ *transport.Options, self *transport.Identity) { self.Instance = "copy" })
-	wantRefused(3, "echo", "the node that is wanted is not here", nil)
+	wantRefused(3, "echo", "the requested node is not at this address", nil)
 	wantRefused(3, "other", "does not know the service other", nil)
 	wantRefused(9, "echo", "was removed from the cluster; let it join again", nil)
 	wantRefused(3, "open", "Cluster.ElectionTimeoutInMs is 5000 on node C and 300 on the joining node", func(o *transport.Options, self *transport.Identity) {

@@ -138,7 +138,7 @@ func parseExpires(text string) (time.Time, error) {
 	t, err := timestamp.Parse(text)
 	if err != nil || !state.IsEncodableTime(t) {
 		return time.Time{}, &state.InvalidCommandError{
-			Field: "@expires", Reason: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text),
+			Field: "@expires", Reason: fmt.Sprintf("%q is not a time such as 2030-01-02T12:00:00.0000000Z", text),
 		}
 	}
 	if t.Unix() < 1 { // Expiration times are stored as ticks since 1970, and zero would mean "never".
@@ -161,12 +161,12 @@ func (ExpireCompareExchange) check() error { return nil }
 func (c NextIdentities) check() error {
 	if len(c.Takes) == 0 || len(c.Takes) > identityRequestsMax {
 		return &state.InvalidCommandError{
-			Field: "Takes", Reason: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax),
+			Field: "Takes", Reason: fmt.Sprintf("has %d identities, but must have 1 to %d", len(c.Takes), identityRequestsMax),
 		}
 	}
 	for _, request := range c.Takes {
 		if request.Count < 1 || request.Count > math.MaxInt32 {
-			return &state.InvalidCommandError{Field: "Count", Reason: fmt.Sprintf("%d is not 1 to %d", request.Count, math.MaxInt32)}
+			return &state.InvalidCommandError{Field: "Count", Reason: fmt.Sprintf("%d is not between 1 and %d", request.Count, math.MaxInt32)}
 		}
 		if err := checkIdentity(request.Identity); err != nil {
 			return err
@@ -177,7 +177,7 @@ func (c NextIdentities) check() error {
 
 func (c SeedIdentity) check() error {
 	if c.Value < 0 {
-		return &state.InvalidCommandError{Field: "Value", Reason: fmt.Sprintf("%d is below 0", c.Value)}
+		return &state.InvalidCommandError{Field: "Value", Reason: fmt.Sprintf("%d is negative", c.Value)}
 	}
 	return checkIdentity(c.Identity)
 }

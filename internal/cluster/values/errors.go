@@ -39,7 +39,7 @@ type TransactionConflictError struct {
 func (e *TransactionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *TransactionConflictError) Error() string {
-	const suffix = ": the cluster-wide transaction was given up, and nothing of it was written; load again and repeat it"
+	const suffix = ": the cluster-wide transaction was aborted, and nothing of it was written; reload and retry"
 	if e.ID == "" {
 		return fmt.Sprintf("compare-exchange value %q has index %d, the transaction expects %d%s", e.Key, e.Actual, e.Expected, suffix)
 	}

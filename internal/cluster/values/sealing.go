@@ -49,7 +49,7 @@ type Sealer struct {
 // newSealer returns a Sealer for d, which must be encrypted.
 func (e *Encryption) newSealer(d *state.Database) (*Sealer, error) {
 	if e.Key == nil {
-		return nil, fmt.Errorf("database %q is encrypted, and nobody here has its key", d.Name)
+		return nil, fmt.Errorf("database %q is encrypted, and this node does not have its key", d.Name)
 	}
 	key, err := e.Key(d)
 	if err != nil {
@@ -113,7 +113,7 @@ const (
 func (s *Sealer) sealValue(role valueRole, sealedName, name string, value []byte) (json.RawMessage, error) {
 	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
-		return nil, fmt.Errorf("draw a nonce: %w", err)
+		return nil, fmt.Errorf("generate a nonce: %w", err)
 	}
 	plain := append(binary.AppendUvarint(make([]byte, 0, len(name)+len(value)+binary.MaxVarintLen64), uint64(len(name))), name...)
 	b := s.keys.AppendValue(nil, append(plain, value...), &nonce, []byte(string(role)+sealedName))
@@ -136,7 +136,7 @@ func (s *Sealer) openValue(role valueRole, sealedName string, text json.RawMessa
 			b = b[used:]
 			return string(b[:n]), json.RawMessage(b[n:]), nil
 		}
-		err = errors.New("its name has no end")
+		err = errors.New("its name is not terminated")
 	}
 	return "", nil, &state.DecodeError{What: "value of an encrypted database", Cause: err}
 }

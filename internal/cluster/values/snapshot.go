@@ -185,7 +185,7 @@ func decodeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 	for i := range fields {
 		size, used := binary.Uvarint(b)
 		if used <= 0 || size > uint64(len(b)-used) {
-			return nil, nil, &state.DecodeError{What: "snapshot of values", Cause: errors.New("a record is cut off")}
+			return nil, nil, &state.DecodeError{What: "snapshot of values", Cause: errors.New("a record is truncated")}
 		}
 		fields[i], b = b[used:used+int(size)], b[used+int(size):]
 	}

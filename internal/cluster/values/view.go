@@ -210,7 +210,7 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 		value, err := decodeExchange(&row)
 		key := row.Field(exchangeKeyField)
 		if err != nil || len(key) <= databaseIDBytes || string(key[databaseIDBytes:]) != strings.ToLower(value.Key) {
-			report("row %q is of key %q: %v", key, value.Key, err)
+			report("row %q has the key %q: %v", key, value.Key, err)
 			continue
 		}
 		id := string(key[:databaseIDBytes])
@@ -236,22 +236,22 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 	})
 	forEachEntry(tx, countsTree, report, func(key, _ []byte) {
 		if c, err := readCounts(tx, string(key)); !isDropped[string(key)] && (err != nil || c != counts[string(key)]) {
-			report("database %s counts %+v and has %+v: %v", key, c, counts[string(key)], err)
+			report("database %s has the stored counts %+v, but the actual counts %+v: %v", key, c, counts[string(key)], err)
 		}
 	})
 	if expiries != 0 && len(isDropped) == 0 {
-		report("entries for expiries and values that expire differ by %d", int64(expiries))
+		report("the number of expiry entries differs from the number of expiring values by %d", int64(expiries))
 	}
 	requests := 0
 	forEachEntry(tx, requestOrderTree, report, func(_, id []byte) {
 		requests++
 		if _, ok, err := treeValue(tx, requestsTree, id); err != nil || !ok {
-			report("request %q is remembered in the order only: %v", id, err)
+			report("request %q is only in the tree that orders requests: %v", id, err)
 		}
 	})
 	forEachEntry(tx, requestsTree, report, func(_, _ []byte) { requests-- })
 	if requests != 0 {
-		report("%d requests stand in one of two trees only", requests)
+		report("%d requests are in only one of the two trees", requests)
 	}
 	return problems
 }

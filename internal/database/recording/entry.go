@@ -45,14 +45,14 @@ func AppendHeader(dst []byte, h Header) []byte {
 // *NewerFormatError.
 func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 	if len(src) < HeaderBytes || binary.LittleEndian.Uint64(src[magicOff:]) != magic {
-		return h, src, &DecodeError{Reason: "it does not begin as a recording does"}
+		return h, src, &DecodeError{Reason: "it does not start with the header of a recording"}
 	}
 	v := binary.LittleEndian.Uint16(src[versionOff:])
 	if v > Version {
 		return h, src, &NewerFormatError{Found: v, Readable: Version}
 	}
 	if v == 0 || binary.LittleEndian.Uint64(src[headerHashOff:]) != xxh3.Hash(src[:headerHashOff]) {
-		return h, src, &DecodeError{Reason: "the header is not as it was written"}
+		return h, src, &DecodeError{Reason: "the header does not match its checksum"}
 	}
 	h.Started = time.Unix(0, int64(binary.LittleEndian.Uint64(src[startedOff:]))).UTC()
 	h.DatabaseID = string(src[databaseOff:databaseEnd])
@@ -96,7 +96,7 @@ func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 	}
 	entry, rest := src[:size:size], src[size:]
 	if binary.LittleEndian.Uint64(entry[entryHashOff:]) != entryHash(entry) {
-		return e, src, &DecodeError{Reason: "an entry is not as it was written"}
+		return e, src, &DecodeError{Reason: "an entry does not match its checksum"}
 	}
 	e = Entry{
 		Kind: Kind(entry[kindOff]), Committed: entry[outcomeOff] == 0, Tx: binary.LittleEndian.Uint64(entry[txOff:]),
@@ -119,7 +119,7 @@ func entryBytes(src []byte) (int, error) {
 	}
 	body := binary.LittleEndian.Uint32(src[entrySizeOff:])
 	if body > BodyBytesMax {
-		return 0, &DecodeError{Reason: "an entry longer than the bound"}
+		return 0, &DecodeError{Reason: "an entry exceeds the size limit"}
 	}
 	return entryHeaderBytes + int(body), nil
 }

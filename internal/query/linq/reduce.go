@@ -70,7 +70,7 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 //
 // The clauses before it see the row, which is variable 0, and those after it see only the group.
 // Each part has its own planner. The planner's base is 0, so that an intermediate select hides all
-// earlier names, including that of the row or the group.
+// earlier names, including the name of the row or the group.
 func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	row := clauses[0].name
 	c.declare(row)

@@ -175,7 +175,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	}
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {
 		return fault.Errorf(fault.Unavailable,
-			"a script for the console has told this node to answer no requests: restart it")
+			"a console script has made this node reject all requests: restart it")
 	}
 	if err := checkExclusion(r, h.server.Cluster().Excluded(), dbName); err != nil {
 		return err

@@ -142,10 +142,10 @@ func (h *Handler) serveInner(r *web.Request) error {
 	case rt == nil:
 		return noRouteError(r.Method, r.Path, allowed)
 	case rt.Permission != access.ReadDatabase || !strings.EqualFold(dbName, r.DBName) || strings.HasSuffix(rt.Path, "/multi_get"):
-		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "reads of the same database can be bundled"}
+		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "it accepts only reads of the same database"}
 	case web.FirstValue(r.Header[web.SnapshotHeader]) != "":
 		return &web.InvalidError{
-			What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on multi_get itself, for all that it bundles",
+			What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on the multi_get request itself, where it applies to all reads",
 		}
 	case r.SnapshotToken != "" && !supportsSnapshot(rt):
 		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}

@@ -18,11 +18,11 @@ func sharedTypes() []openapi.Type {
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
-		{Name: "Moved", Description: "What has changed since it was read.", Definition: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
+		{Name: "Moved", Description: "The data that has changed since it was read.", Definition: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
 			Prefixes: string[], Collections: string[]}`},
 
 		{
-			Name: "Document", Description: "What a user has stored, with the server's own under @metadata.",
+			Name: "Document", Description: "A document, with the server's properties under @metadata.",
 			Definition: `{@metadata?: Metadata, ...}`,
 		},
 		{
@@ -33,7 +33,7 @@ func sharedTypes() []openapi.Type {
 			TimeSeriesIncludes?: {[id]: {[name]: Range[]}}, CompareExchangeValueIncludes?: {[key]: CompareExchange}}`},
 		{Name: "RevisionInclude", Definition: `{Id: string, ChangeVector: string, Revision: Document, Before?: time}`},
 		{Name: "Put", Definition: `{Id: string, ChangeVector: string}`},
-		{Name: "Script", Description: "A script, and what it finds in args.", Definition: `{Script: string, Values?: object | null}`},
+		{Name: "Script", Description: "A script, and the values that it gets as args.", Definition: `{Script: string, Values?: object | null}`},
 		{
 			Name: "JsonPatch", Description: "Operations of RFC 6902.",
 			Definition: `{Operations: {op: string, path: string, from?: string | null, value?: any}[]}`,
@@ -53,7 +53,7 @@ func sharedTypes() []openapi.Type {
 			WaitForNonStaleResults?: bool | null, WaitForNonStaleResultsTimeout?: int | string | null,
 			ProjectionBehavior?: 'Default' | 'FromIndex' | 'FromIndexOrThrow' | 'FromDocument' | 'FromDocumentOrThrow' | null}`},
 		{
-			Name: "Explained", Description: "What answers a query, null for an index that would be made first; and why automatic indexes do, or do not.",
+			Name: "Explained", Description: "The index that a query uses, or null if one would be created, and why each auto-index does or does not match.",
 			Definition: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`,
 		},
 		{
@@ -69,8 +69,8 @@ func sharedTypes() []openapi.Type {
 
 		{
 			Name: "RunningQueries",
-			Description: "Queries that run, by database. IndexName is null until it is known; IsCut says that " +
-				"the text is longer, or that parameters are left out.",
+			Description: "Running queries, by database. IndexName is null until it is known; IsCut means that " +
+				"the text is truncated, or that parameters are omitted.",
 			Definition: `{Results: {DatabaseName: string, RunningQueries: {QueryId: int, IndexName: string | null, StartTime: time, DurationInMs: int, IsStreaming: bool,
 			QueryInfo: {Query: string, QueryParameters: object | null, IsCut: bool}}[]}[]}`,
 		},
@@ -84,7 +84,7 @@ func sharedTypes() []openapi.Type {
 		},
 		{Name: "LogMode", Definition: "'None' | 'Operations' | 'Information'"},
 		{
-			Name: "Settings", Description: "Secrets are shown as ***. What does not act is accepted, and has no effect in this version.",
+			Name: "Settings", Description: "Secrets are shown as ***. A setting whose Acts is false is accepted, and has no effect in this version.",
 			Definition: `{Settings: {Key: string, Value: string, Default: string, Source: 'Default' | 'Environment' | 'File' | 'CommandLine' | 'DatabaseRecord', Name: string, Description: string,
 			Acts: bool, OfDatabases: bool, Class: 'Local' | 'Loud' | 'Silent'}[]}`,
 		},
@@ -98,7 +98,7 @@ func sharedTypes() []openapi.Type {
 		},
 		{Name: "Counters", Definition: `{Counters: (Counter | null)[]}`},
 		{
-			Name: "Range", Description: "Entries of a time series. Values that JSON cannot write are texts.",
+			Name: "Range", Description: "Entries of a time series. Values that JSON cannot represent are strings.",
 			Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`,
 		},
 		{
@@ -132,7 +132,7 @@ func sharedTypes() []openapi.Type {
 		{Name: "Held", Description: "A compare-exchange value.", Definition: `{Object?: any, @metadata?: object | null}`},
 		{Name: "Exchanged", Definition: `{Index: int, Value: Held | null, Successful: bool}`},
 
-		{Name: "Decided", Description: "The index of the cluster's decision.", Definition: `{RaftCommandIndex: int}`},
+		{Name: "Decided", Description: "The Raft index of the committed command.", Definition: `{RaftCommandIndex: int}`},
 		{Name: "Size", Definition: `{SizeInBytes: int, HumaneSize: string}`},
 		{
 			Name:       "DatabaseRecord",
@@ -177,7 +177,7 @@ func sharedTypes() []openapi.Type {
 			Definition: `{Sequence: int, Type: string, File: string, Start: time, Duration: number, Size: int, ...}`,
 		},
 		{
-			Name: "Bar", Description: "How many took less than Below milliseconds, and not less than the bar before.",
+			Name: "Bar", Description: "A histogram bucket: the number of durations from the previous bucket's limit up to Below milliseconds.",
 			Definition: `{Below: number | null, Count: int}`,
 		},
 		{Name: "Environment", Definition: `{Name: string, Type: string, Path: string, LastSequence: int, SlowAfter: number,
@@ -212,7 +212,7 @@ func requestHeaders() []openapi.Param {
 		{
 			"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not",
 		},
-		{"If-None-Match", "string", "the ETag of an earlier answer: 304 when nothing has changed"},
+		{"If-None-Match", "string", "the ETag of an earlier response: the status is 304 if nothing has changed"},
 		{"Rookery-Snapshot", "string", "the token of the snapshot to read from"},
 		{web.WriteIDHeader, "string", "WRITER/NUMBER: the write is applied once, however often it is sent"},
 		{web.TriedHeader, "string", "tags of the nodes that may have received this write already, separated by commas"},

@@ -90,7 +90,7 @@ type verifier struct {
 
 func (v *verifier) checkFile(f logFile, data []byte, isNewest bool) {
 	if len(data) > fileBytesMax {
-		v.addProblem("%s is larger than the server makes its files", f.name)
+		v.addProblem("%s exceeds the maximum size of an audit file", f.name)
 	}
 	if end := bytes.LastIndexByte(data, '\n') + 1; isNewest && len(data)-end <= lineBytesMax {
 		data = data[:end] // the partial last line is being written, or was cut short by a crash

@@ -109,7 +109,7 @@ func (s *Service) taskOwner(d *state.Database, b state.Backup) (string, error) {
 	case t.Paused:
 		return "", &state.BackupConflictError{Name: b.Name, Reason: "is disabled: enable it first"}
 	case owner.Tag == "":
-		return "", &state.BackupConflictError{Name: b.Name, Reason: "runs nowhere: " + owner.Why}
+		return "", &state.BackupConflictError{Name: b.Name, Reason: "has no owner: " + owner.Why}
 	default:
 		return owner.Tag, nil
 	}
@@ -242,7 +242,7 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 		id, err := local.backups.Start(ctx, req.TaskID, req.Etag, req.Kind)
 		return backupResponse{OperationID: operation.ID(id)}, err
 	case req.Ask != requestDelay:
-		return resp, errors.New("the question is unknown: upgrade all nodes")
+		return resp, errors.New("the request is unknown: upgrade all nodes")
 	case !local.backups.Delay(req.TaskID, req.Delay):
 		return resp, &remoteError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
 	}

@@ -59,7 +59,7 @@ func Job(rep *Replica) job.Job {
 		Name:           state.BackupKind,
 		Placement:      job.OneNode,
 		Definitions:    rep.definitions,
-		FailureMessage: "backup task stopped, and starts again",
+		FailureMessage: "backup task stopped, restarting",
 	}
 }
 

@@ -111,7 +111,7 @@ func (d *documentsSource) findRestorePoint() (err error) {
 	}
 	last, pagesEncrypted := d.restorePath.Last(), d.restorePath.Documents.Identity.Encrypted
 	if (last.DatabaseEncrypted || pagesEncrypted) && !d.Preview && !d.destination.Env().Identity().Encrypted {
-		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored in clear. Name an encrypted database, "+
+		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored unencrypted. Name an encrypted database, "+
 			"or restore the whole backup with Encrypted set to false", last.Database, d.destination.Name())
 	}
 	if pagesEncrypted {

@@ -128,7 +128,7 @@ func (s *Service) summarize(status *Status) {
 		}
 		status.HasSchedule, isRunning = true, isRunning || t.Status.Running != nil
 		if t.JobStatus.State == job.Stopped && !status.Record.Disabled {
-			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.JobStatus.Owner.Why)
+			warn(schedule.NotRunning, t.ID, "Backup task %q has no owner: %s.", t.Name, t.JobStatus.Owner.Why)
 		}
 		status.Warnings = append(status.Warnings, t.Status.Warnings(t.Name, now)...)
 	}

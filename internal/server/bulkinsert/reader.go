@@ -54,7 +54,7 @@ func (r *Reader) Next() (Command, error) {
 	c, err := r.peek()
 	if err == nil && !r.started {
 		if c != '[' {
-			return Command{}, r.syntaxError("a bulk insert begins with a bracket: [")
+			return Command{}, r.syntaxError("a bulk insert must begin with a bracket: [")
 		}
 		r.started = true
 		r.advance(1)
@@ -62,7 +62,7 @@ func (r *Reader) Next() (Command, error) {
 	} else if err == nil && c == ',' && r.lastNumber > 0 {
 		r.advance(1)
 		if c, err = r.peek(); c == ']' {
-			return Command{}, r.syntaxError("there must be a command behind a comma")
+			return Command{}, r.syntaxError("expected a command after the comma")
 		}
 	}
 	switch {
@@ -73,7 +73,7 @@ func (r *Reader) Next() (Command, error) {
 		r.ended = true
 		return Command{}, io.EOF
 	case c != '{':
-		return Command{}, r.syntaxError("a command is a JSON object, and begins with a brace: {")
+		return Command{}, r.syntaxError("a command must be a JSON object, which begins with a brace: {")
 	}
 	return r.readCommand()
 }
@@ -121,7 +121,7 @@ func (r *rawReader) Read(p []byte) (int, error) {
 		err := (*Reader)(r).fill()
 		if _, truncated := errors.AsType[*SyntaxError](err); truncated {
 			err = fault.Errorf(fault.Invalid,
-				"the stream ends in the content behind the command, of which %d bytes are missing (is ContentLength right?)",
+				"the stream ends in the content after the command, of which %d bytes are missing (is ContentLength right?)",
 				r.rawRemaining)
 		}
 		if err != nil {

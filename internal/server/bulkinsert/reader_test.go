@@ -163,9 +163,9 @@ func TestReader_ErrorsReportPosition(t *testing.T) {
 			t.Errorf("%q: %v, want %s", stream, err, want)
 		}
 	}
-	wantError(`{}`, "command 1 of the stream, byte 0: a bulk insert begins with a bracket: [")
-	wantError(`[{}, 7]`, "command 2 of the stream, byte 5: a command is a JSON object, and begins with a brace: {")
-	wantError(`[{},]`, "command 2 of the stream, byte 4: there must be a command behind a comma")
+	wantError(`{}`, "command 1 of the stream, byte 0: a bulk insert must begin with a bracket: [")
+	wantError(`[{}, 7]`, "command 2 of the stream, byte 5: a command must be a JSON object, which begins with a brace: {")
+	wantError(`[{},]`, "command 2 of the stream, byte 4: expected a command after the comma")
 	wantError(`[{}{"a":`, "command 2 of the stream, byte 3: the stream ends before its closing bracket: ]")
 }
 

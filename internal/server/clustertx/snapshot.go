@@ -126,7 +126,7 @@ func (s *Service) checkReplicaIsComplete(d *state.Database) error {
 	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
 		return fault.Errorf(fault.Unavailable,
 			"the replica of database %q on node %s is still being filled, and cannot serve cluster-wide "+
-				"sessions: ask another node",
+				"sessions: use another node",
 			d.Name, tag)
 	}
 	// A leaving replica stays open briefly, and may never have been filled completely.

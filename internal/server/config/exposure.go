@@ -96,10 +96,10 @@ func hostExposure(host string, lookup func(host string) ([]netip.Addr, error)) (
 	}
 	addrs, err := lookup(host)
 	if err != nil {
-		return AccessPublicNetwork, fmt.Sprintf("is a name that cannot be resolved (%v), so it may reach anywhere", err)
+		return AccessPublicNetwork, fmt.Sprintf("is a name that cannot be resolved (%v), so it may be reachable from anywhere", err)
 	}
 	if len(addrs) == 0 {
-		return AccessPublicNetwork, "is a name without an address, so it may reach anywhere"
+		return AccessPublicNetwork, "is a name without an address, so it may be reachable from anywhere"
 	}
 	widest := slices.MaxFunc(addrs, func(a, b netip.Addr) int { return int(requiredAccess(a)) - int(requiredAccess(b)) })
 	return requiredAccess(widest), fmt.Sprintf("resolves to %s, which %s", widest, describeExposure(widest))

@@ -27,7 +27,7 @@ func serverSettings() []Setting {
 		{
 			Key: "ServerUrl.Tcp", IfWrong: Loud, Type: Endpoints,
 			Doc: "Address for connections of other nodes and of TCP subscription workers. Default: the host of " +
-				"`ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node " +
+				"`ServerUrl` with a free port, which is kept as long as it stays free. A secured node " +
 				"uses its https port. A plain number sets only the port.",
 			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
@@ -203,7 +203,7 @@ func clusterSettings() []Setting {
 		{
 			Key: "Cluster.MaximalAllowedClusterVersion", IfWrong: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
 			Doc: "Highest [cluster version](upgrading.md#cluster-version) that this node agrees to switch to. " +
-				"Set it to keep the way back to an older build open. Default: no limit.",
+				"Set it to keep a downgrade possible. Default: no limit.",
 			store: func(c *Config, v value) { c.Cluster.VersionMax = int(v.number) },
 		},
 	}

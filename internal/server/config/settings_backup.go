@@ -30,7 +30,7 @@ func backupSettings() []Setting {
 		},
 		{
 			Key: "Backup.TempPath", IfWrong: Local, Type: Text,
-			Doc: "Directory for restore drills and for logical backups before their upload. It needs room for " +
+			Doc: "Directory for restore drills and for logical backups before their upload. It needs space for " +
 				"a copy of the largest database, and no other server may use it. Default: `DataDir`.",
 			store: func(c *Config, v value) { c.Backup.TempDir = v.text },
 		},
@@ -58,7 +58,7 @@ func backupSettings() []Setting {
 		{
 			Key: "Backup.WarnAfterInHrs", IfWrong: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,
 			Doc: "Warn about a database when no restore drill has passed for this long. 0 turns this warning " +
-				"off, and that about databases without a backup task.",
+				"off, and the one about databases without a backup task.",
 			store: func(c *Config, v value) { c.Backup.WarnAfter = v.duration() },
 		},
 	}

@@ -13,7 +13,7 @@ func consistencySettings() []Setting {
 		{
 			Key: "Consistency.WriteConcern", IfWrong: Silent, Type: Choice, PerDatabase: true,
 			Default: "Local", Choices: []string{"Local", "Majority"},
-			Doc: "When a write is acknowledged: with `Local` once it is durable on the node that took it, with " +
+			Doc: "When a write is acknowledged: with `Local` once it is durable on the node that received it, with " +
 				"`Majority` once it is durable on a majority of the replicas. See [Write concern](write-concern.md).",
 			store: func(c *Config, v value) { c.Consistency.Majority = v.text == "Majority" },
 		},

@@ -31,7 +31,7 @@ func etlSettings() []Setting {
 		},
 		{
 			Key: "Etl.MaxBatchSizeInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "64", Min: 1, Max: 512, lenient: true,
-			Doc:   "Maximum size of what the scripts make for one batch. Batches are smaller while the node's memory for them is short.",
+			Doc:   "Maximum size of the output of the scripts for one batch. Batches are smaller while the node's memory for them is short.",
 			store: func(c *Config, v value) { c.ETL.BatchBytesMax = int(v.scaled) },
 		},
 		{

@@ -32,15 +32,15 @@ func memorySettings() []Setting {
 		},
 		{
 			Key: "Memory.LowMemoryCommitLimitInMb", Type: Int, Unit: Mebibytes, Default: "512", Min: 0, Max: 1 << 24,
-			Doc: "Address space that the system must still promise. Nothing here depends on promises.", Effect: NotNeeded,
+			Doc: "Minimum free committed memory. The server does not depend on the system's commit limit.", Effect: NotNeeded,
 		},
 		{
 			Key: "Memory.MinimumFreeCommittedMemoryPercentage", Type: Text, Default: "0.05",
-			Doc: "As above, as a share.", Effect: NotNeeded,
+			Doc: "Minimum free committed memory, as a fraction of the total.", Effect: NotNeeded,
 		},
 		{
 			Key: "Memory.MaxFreeCommittedMemoryToKeepInMb", Type: Int, Unit: Mebibytes, Default: "128", Min: 0, Max: 1 << 24,
-			Doc: "Unused memory that is kept. All of it is given back when the server is idle.", Effect: NotNeeded,
+			Doc: "Unused memory to retain. The server returns all of it when idle.", Effect: NotNeeded,
 		},
 	}
 }

@@ -30,7 +30,7 @@ func observerSettings() []Setting {
 	return []Setting{
 		millisSetting("Cluster.WorkerSamplePeriodInMs", "250", "How often a promotable or a rehab checks whether it has caught up.",
 			func(o *Observer) *time.Duration { return &o.CheckEvery }),
-		millisSetting("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer looks at the database groups while none is changing.",
+		millisSetting("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer checks the database groups while none is changing.",
 			func(o *Observer) *time.Duration { return &o.DecideEvery }),
 		millisSetting("Cluster.ReceiveFromWorkerTimeoutInMs", "5000",
 			"Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 "+

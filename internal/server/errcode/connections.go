@@ -79,7 +79,7 @@ func FromHandshakeError(err error) error {
 	case contains("unknown certificate authority"):
 		return UnknownCA.Errorf("the client does not trust this server's authority")
 	case contains("expired certificate"):
-		return ServerExpired.Errorf("the client takes this server's certificate for expired")
+		return ServerExpired.Errorf("the client considers this server's certificate expired")
 	case contains("bad certificate"), contains("unknown certificate"), contains("bad record MAC"):
 		// "bad record MAC" is included because of clients that use OpenSSL. When such a client
 		// rejects a certificate, it sends its alert without encryption, and the server then fails

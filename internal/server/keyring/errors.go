@@ -56,13 +56,13 @@ func (e *SourceError) Error() string {
 		fmt.Fprintf(&b, ": %v", e.Err)
 	}
 	if e.Stderr != "" {
-		fmt.Fprintf(&b, "; it said: %s", e.Stderr)
+		fmt.Fprintf(&b, "; its output: %s", e.Stderr)
 	}
 	return b.String()
 }
 
 func (e *SourceError) describeReason() string {
-	const want = "want 32 bytes, or 44 characters of base64 and a line end"
+	const want = "expected 32 bytes, or 44 characters of base64 and a newline"
 	switch e.Reason {
 	case Missing:
 		return "it is missing; restore the key, because the databases encrypted with it cannot be opened without it"
@@ -75,7 +75,7 @@ func (e *SourceError) describeReason() string {
 	case TooLong:
 		return fmt.Sprintf("%d bytes or more are too many: %s", e.Bytes, want)
 	case WrongLength:
-		return fmt.Sprintf("%d bytes are no key: %s", e.Bytes, want)
+		return fmt.Sprintf("%d bytes are not a valid key: %s", e.Bytes, want)
 	case NotBase64:
 		return "44 characters that are not base64: " + want
 	case CannotStart:
@@ -121,7 +121,7 @@ func (e *WrongMasterError) Error() string {
 	for i, id := range e.Required {
 		want[i] = hex.EncodeToString(id[:])
 	}
-	return fmt.Sprintf("the key of database %q is wrapped under master key %s, not under %s, which the settings give",
+	return fmt.Sprintf("the key of database %q is wrapped under master key %s, not under %s from the settings",
 		e.Name, strings.Join(want, " and "), hex.EncodeToString(e.Configured[:]))
 }
 
@@ -135,8 +135,8 @@ type OtherDatabaseError struct {
 func (*OtherDatabaseError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *OtherDatabaseError) Error() string {
-	return fmt.Sprintf("the key file of database %q belongs to database id %s, not %s: if its data is meant, print the key "+
-		"(rookery key print) and store it anew (rookery key store --replace); if not, remove the directory", e.Name, e.Found, e.Want)
+	return fmt.Sprintf("the key file of database %q belongs to database ID %s, not %s: to use its data, print the key "+
+		"(rookery key print) and store it again (rookery key store --replace); if not, remove the directory", e.Name, e.Found, e.Want)
 }
 
 // KeyFileError reports a key file that is corrupt, or was copied from another directory.
@@ -168,6 +168,6 @@ type ReadOnlySourceError struct{ Source string }
 func (*ReadOnlySourceError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ReadOnlySourceError) Error() string {
-	return fmt.Sprintf("the master key comes from %s, which cannot be written: admit the new key (--to FILE), change it there, then settle (--finish)",
+	return fmt.Sprintf("the master key comes from %s, which cannot be written: add the new key (--to FILE), change it at its source, then complete the rotation (--finish)",
 		e.Source)
 }

@@ -69,14 +69,14 @@ func appendKeyFile(dst []byte, f *keyFile) []byte {
 // *NewerFormatError.
 func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 	if len(b) < headerBytes || string(b[magicOff:versionOff]) != magic {
-		return nil, &KeyFileError{Name: name, What: "it is none, or damaged"}
+		return nil, &KeyFileError{Name: name, What: "it is not a key file, or is damaged"}
 	}
 	if version := binary.LittleEndian.Uint16(b[versionOff:]); version != formatVersion {
 		return nil, &NewerFormatError{Name: name, Found: version}
 	}
 	n := int(b[slotCountOff])
 	if n == 0 || n > slotsMax || len(b) != headerBytes+n*slotBytes {
-		return nil, &KeyFileError{Name: name, What: "it is damaged: its length does not agree"}
+		return nil, &KeyFileError{Name: name, What: "it is damaged: its length is wrong"}
 	}
 	f := &keyFile{databaseID: [idBytes]byte(b[databaseIDOff:]), slots: make([]slot, n)}
 	for i := range f.slots {

@@ -51,7 +51,7 @@ func (k *Keyring) Create(ctx context.Context, db Database) (*secret.Sealed, erro
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
 	if _, err := io.ReadFull(k.options.Random, key[:]); err != nil {
-		return nil, fmt.Errorf("draw a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	if err := k.store(ctx, db, key, false); err != nil {
 		return nil, err
@@ -139,14 +139,14 @@ func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte
 	for _, m := range masters {
 		s := slot{masterID: m.id}
 		if _, err := io.ReadFull(k.options.Random, s.nonce[:]); err != nil {
-			return fmt.Errorf("draw a nonce: %w", err)
+			return fmt.Errorf("generate a nonce: %w", err)
 		}
 		crypt.AppendWrapped(s.wrapped[:0], m.key.Open(), key, &s.nonce, file.associatedData(path.Base(db.Dir)))
 		m.key.Close()
 		file.slots = append(file.slots, s)
 	}
 	if err := vfs.WriteFileDurable(k.options.FS, keyPath(db), appendKeyFile(nil, file)); err != nil {
-		return fmt.Errorf("keep the key of database %q: %w", db.Name, err)
+		return fmt.Errorf("store the key of database %q: %w", db.Name, err)
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) e
 	defer m.key.Close()
 	if !crypt.Unwrap(key, m.key.Open(), &s.nonce, s.wrapped[:], f.associatedData(path.Base(db.Dir))) {
 		return &KeyFileError{
-			Name: db.Name, What: fmt.Sprintf("it does not open: it is damaged, or was made for another directory than %q",
+			Name: db.Name, What: fmt.Sprintf("it cannot be decrypted: it is damaged, or belongs to a directory other than %q",
 				path.Base(db.Dir)),
 		}
 	}

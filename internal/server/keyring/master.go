@@ -129,7 +129,7 @@ func (k *Keyring) createMasterFile(key *[crypt.KeyBytes]byte) error {
 		return &SourceError{Source: describeFile(k.options.Master.Path), Reason: Missing}
 	}
 	if _, err := io.ReadFull(k.options.Random, key[:]); err != nil {
-		return fmt.Errorf("draw a master key: %w", err)
+		return fmt.Errorf("generate a master key: %w", err)
 	}
 	return k.writeMasterFile(key)
 }
@@ -138,7 +138,7 @@ func (k *Keyring) writeMasterFile(key *[crypt.KeyBytes]byte) error {
 	text := append(base64.StdEncoding.AppendEncode(nil, key[:]), '\n')
 	defer clear(text)
 	if err := vfs.WriteFileDurable(k.options.Master.FS, k.options.Master.Path, text); err != nil {
-		return fmt.Errorf("keep the master key: %w", err)
+		return fmt.Errorf("store the master key: %w", err)
 	}
 	return nil
 }

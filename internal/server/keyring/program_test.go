@@ -102,7 +102,7 @@ func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
 			t.Errorf("error message has %d bytes, want at most 2000", len(err.Error()))
 		}
 	}
-	wantFailure("failing", keyring.Failed, fault.Unavailable, "exit status 3", "it said: ", "vault is sealed")
+	wantFailure("failing", keyring.Failed, fault.Unavailable, "exit status 3", "its output: ", "vault is sealed")
 	wantFailure("garbage", keyring.NotBase64, fault.Invalid)
 	wantFailure("short", keyring.TooShort, fault.Invalid, "31 bytes")
 	wantFailure("long", keyring.WrongLength, fault.Invalid, "33 bytes")

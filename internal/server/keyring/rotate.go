@@ -29,7 +29,7 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	next := new([crypt.KeyBytes]byte)
 	defer clear(next[:])
 	if _, err := io.ReadFull(k.options.Random, next[:]); err != nil {
-		return fmt.Errorf("draw a master key: %w", err)
+		return fmt.Errorf("generate a master key: %w", err)
 	}
 	// Hold the lock across all three passes. Otherwise a key created between them would only be
 	// wrapped under the old master key.

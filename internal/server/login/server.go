@@ -43,7 +43,7 @@ const (
 
 // Errors returned by Server.Open.
 var (
-	ErrStale     = errors.New("the login request is encrypted to another key than this node has now")
+	ErrStale     = errors.New("the login request is not encrypted to this node's current key")
 	ErrMalformed = errors.New("the login request cannot be decrypted")
 )
 

@@ -169,7 +169,7 @@ func planMove(st *state.State, d *state.Database, tag string, available map[stri
 	case hasAvailableMember:
 		return moveStep{drop: true, losesReplica: true, reason: "all other nodes have a replica already"}
 	}
-	return moveStep{reason: "no other node is a member that stays"}
+	return moveStep{reason: "no other member would remain"}
 }
 
 func replicaCount(st *state.State, tag string) (n int) {

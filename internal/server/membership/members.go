@@ -83,7 +83,7 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 	// because older builds would apply the same command with a different result.
 	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{
-			Field: "Tag", Reason: tag + " has a meaning of its own in change vectors: choose another",
+			Field: "Tag", Reason: tag + " is reserved in change vectors: choose another",
 		}
 	}
 	if err := s.checkReachableFrom(n.Address); err != nil {
@@ -198,7 +198,7 @@ func fetchNodeInfoHTTP(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return fail(fmt.Sprintf("no answer: %v", err), "check the URL, and that the node is running")
+		return fail(fmt.Sprintf("no response: %v", err), "check the URL, and that the node is running")
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(io.LimitReader(response.Body, nodeInfoBytesMax))
@@ -207,7 +207,7 @@ func fetchNodeInfoHTTP(ctx context.Context, nodeURL string) (NodeInfo, error) {
 		err = json.Unmarshal(text, &info)
 	}
 	if err != nil || response.StatusCode != http.StatusOK {
-		return fail(fmt.Sprintf("its answer (status %d) is not that of a node", response.StatusCode), "check the URL")
+		return fail(fmt.Sprintf("its response (status %d) does not come from a Rookery node", response.StatusCode), "check the URL")
 	}
 	host, port, err := net.SplitHostPort(info.NodeAddress)
 	if err != nil {

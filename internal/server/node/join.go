@@ -148,7 +148,7 @@ func requestJoin(ctx context.Context, seed, ownURL string) error {
 	}
 	var failure struct{ Message string }
 	if json.Unmarshal(body, &failure) != nil || failure.Message == "" {
-		return fmt.Errorf("the answer has status %d, and is not that of a node", response.StatusCode)
+		return fmt.Errorf("the response has status %d, and does not come from a Rookery node", response.StatusCode)
 	}
 	return errors.New(failure.Message)
 }

@@ -205,7 +205,7 @@ func withStoredSecrets(sent, stored map[string]string) (map[string]string, error
 		}
 		if secrets[name] = stored[name]; stored[name] == "" {
 			return nil, &state.InvalidCommandError{
-				Field: name, Reason: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask),
+				Field: name, Reason: fmt.Sprintf("is %s, which is only a placeholder for a stored secret: send the secret itself", redact.Mask),
 			}
 		}
 	}

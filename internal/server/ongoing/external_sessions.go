@@ -47,7 +47,7 @@ type sessionInputs struct {
 }
 
 var (
-	errTermsChanged  = errors.New("its definition or its rights have changed")
+	errTermsChanged  = errors.New("its definition or its permissions have changed")
 	errReplicaClosed = &kindError{FaultKind: fault.Unavailable, Text: "the database is being closed"}
 )
 

@@ -170,7 +170,7 @@ func (s *Service) TestQueueSink(
 	i := max(0, slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return slices.Contains(sc.Queues, message.Queue) }))
 	if scriptName != "" {
 		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, scriptName) }); i < 0 {
-			return queuesink.DryRun{}, fault.Errorf(fault.Invalid, "Script: the sink has none of that name; its first is %s", scripts[0].Name)
+			return queuesink.DryRun{}, fault.Errorf(fault.Invalid, "Script: the sink has no script of that name; its first is %s", scripts[0].Name)
 		}
 	}
 	message.Queue = cmp.Or(message.Queue, scripts[i].Queues[0])

@@ -139,7 +139,7 @@ func (s *Service) stripConnections(
 			continue
 		}
 		if err == nil && (c.Type != typ || !strings.EqualFold(c.Name, name)) {
-			err = connection.Invalidf("%q stands in the record under another name or type", c.Name)
+			err = connection.Invalidf("%q is in the record under another name or type", c.Name)
 		}
 		if err == nil {
 			_, _, err = s.completeConnection(d, old, c, true)

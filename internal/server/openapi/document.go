@@ -156,7 +156,7 @@ func (w *writer) responses(r *Route) schema {
 		status, body, _ := strings.Cut(text, " ")
 		code, err := strconv.Atoi(status)
 		if err != nil {
-			w.err = errors.Join(w.err, fmt.Errorf("%s: answer %q begins with no status", r.Pattern, text))
+			w.err = errors.Join(w.err, fmt.Errorf("%s: response %q does not begin with a status", r.Pattern, text))
 		}
 		response, ok := out[status].(schema)
 		if !ok {

@@ -54,7 +54,7 @@ type CompactingError struct{ Name string }
 func (e *CompactingError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *CompactingError) Error() string {
-	return fmt.Sprintf("database %q is being compacted on this node: try again later, or ask another node", e.Name)
+	return fmt.Sprintf("database %q is being compacted on this node: try again later, or use another node", e.Name)
 }
 
 // ServerClosedError reports a call on a server that is closed or closing.

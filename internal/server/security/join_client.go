@@ -34,9 +34,9 @@ func (s *Service) checkJoin() error {
 	}
 	switch n := s.state().DatabaseCount(); {
 	case n > 0:
-		return errcode.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
+		return errcode.HasDatabases.Errorf("it is configured to join %s, but has databases (%d)", c.Join, n)
 	case s.canSign():
-		return errcode.HasOwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
+		return errcode.HasOwnAuthority.Errorf("it is configured to join %s, but has its own certificate authority", c.Join)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 		return errcode.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
 	}
 	if ownClusterID := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != ownClusterID {
-		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", ownClusterID,
+		return errcode.OtherCluster.Errorf("the joining node belongs to cluster %s, and %s to cluster %s", ownClusterID,
 			address, member.ClusterID)
 	}
 	return nil

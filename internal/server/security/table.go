@@ -25,7 +25,7 @@ type decodedTable[T any] struct {
 type row[T any] struct {
 	value T
 	// etag is the version of the record, for state.SecurityChange.IfEtag. It is 0 in the zero row,
-	// which stands for a record that does not exist.
+	// which represents a record that does not exist.
 	etag uint64
 }
 

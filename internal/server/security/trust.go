@@ -75,7 +75,7 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	case !selfIsNode:
 		return peer, errNoAuthority()
 	case !peerIsNode:
-		return peer, errcode.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
+		return peer, errcode.NotANode.Errorf("certificate %.64q is not a node certificate", leaf.Subject.CommonName)
 	case peer.ClusterID != self.ClusterID:
 		return peer, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", peer.ClusterID, self.ClusterID)
 	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):

@@ -127,7 +127,7 @@ func (v *subscriptionView) callOwner(ctx context.Context, tag string, req worker
 	defer cancel()
 	err = noderpc.Call(ctx, v.service.cluster, noderpc.Endpoint{Tag: tag, Service: WorkersService}, req, &responses)
 	if err == nil && len(responses) != len(req.Names) {
-		err = fmt.Errorf("it tells of %d subscriptions, not of %d", len(responses), len(req.Names))
+		err = fmt.Errorf("it reported %d subscriptions instead of %d", len(responses), len(req.Names))
 	}
 	return responses, err
 }

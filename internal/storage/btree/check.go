@@ -149,7 +149,7 @@ func (n node) validate(low, high []byte) string {
 		}
 		e, ok := n.entry(i)
 		if !ok {
-			return fmt.Sprintf("entry %d does not lie in the page as it must", i)
+			return fmt.Sprintf("entry %d is out of the page's bounds", i)
 		}
 		bytesUsed += e.size()
 		switch isFirstBranchKey := i == 0 && n.isBranch(); {

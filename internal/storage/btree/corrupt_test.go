@@ -233,7 +233,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 		p[a], p[a+1], p[b], p[b+1] = p[b], p[b+1], p[a], p[a+1]
 	}
 	wantReported("out of order", func(p *memPages, _ *btree.State) { swapSlots(firstLeaf(p), 0, 1) })
-	wantReported("does not lie in the page", func(p *memPages, _ *btree.State) { firstLeaf(p)[64], firstLeaf(p)[65] = 0xFF, 0xFF })
+	wantReported("out of the page's bounds", func(p *memPages, _ *btree.State) { firstLeaf(p)[64], firstLeaf(p)[65] = 0xFF, 0xFF })
 	wantReported("header says", func(p *memPages, _ *btree.State) { page.SetDead(firstLeaf(p), page.Dead(firstLeaf(p))+1) })
 	wantReported("out of bounds", func(p *memPages, _ *btree.State) { page.SetLower(firstLeaf(p), 63) })
 	wantReported("has the number", func(p *memPages, _ *btree.State) { page.Init(firstLeaf(p), 4, page.Leaf) })
@@ -241,7 +241,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 	wantReported("state says 1001 entries", func(_ *memPages, s *btree.State) { s.Entries++ })
 	wantReported("overflow pages", func(_ *memPages, s *btree.State) { s.OverflowPages-- })
 	wantReported("impossible depth", func(_ *memPages, s *btree.State) { s.Depth = 0 })
-	wantReported("not the length", func(p *memPages, _ *btree.State) {
+	wantReported("does not match its entry", func(p *memPages, _ *btree.State) {
 		for _, run := range p.runs {
 			if page.KindOf(run) == page.Overflow {
 				page.SetOverflowBytes(run, page.OverflowBytes(run)-1)

@@ -51,7 +51,7 @@ func (d *dumper) shouldDump(no page.No, indent int, err error) bool {
 		d.printLine(indent, "damaged: %v", err)
 		return false
 	case d.seen[no]:
-		d.printLine(indent, "damaged: page %d again", no)
+		d.printLine(indent, "damaged: page %d is referenced twice", no)
 		return false
 	}
 	d.seen[no] = true

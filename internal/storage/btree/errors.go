@@ -39,7 +39,7 @@ func (e *ValueSizeError) Kind() fault.Kind {
 }
 
 func (e *ValueSizeError) Error() string {
-	return fmt.Sprintf("value of %d bytes: the tree takes %d", e.Bytes, e.Want)
+	return fmt.Sprintf("value of %d bytes: the tree requires %d", e.Bytes, e.Want)
 }
 
 // DepthError reports that a tree has reached its maximum depth and accepts no more keys.

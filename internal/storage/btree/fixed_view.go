@@ -26,7 +26,7 @@ func DecodeFixedState(src []byte) (FixedState, []byte, error) {
 		return FixedState{}, nil, err
 	}
 	if len(rest) == 0 || rest[0] > FixedValueBytesMax {
-		return FixedState{}, nil, newCorruptError(s.Root, "fixed-size tree state has no length of values")
+		return FixedState{}, nil, newCorruptError(s.Root, "fixed-size tree state has no value length")
 	}
 	return FixedState{State: s, ValueBytes: rest[0]}, rest[1:], nil
 }

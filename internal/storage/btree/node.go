@@ -48,7 +48,7 @@ func asNode(p []byte, no page.No, kind page.Kind) (node, error) {
 func headerError(p []byte, no page.No, kind page.Kind) error {
 	switch {
 	case len(p) < page.SizeBytes:
-		return newCorruptError(no, "page is cut short")
+		return newCorruptError(no, "page is truncated")
 	case page.Number(p) != no:
 		return newCorruptError(no, "page has the number "+page.Number(p).String())
 	default:

@@ -27,7 +27,7 @@ func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 		return nil, headerError(run, r.no, page.Overflow)
 	}
 	if page.OverflowBytes(run) != r.bytes || r.bytes > ValueBytesMax || len(run) < page.HeaderBytes+r.bytes {
-		return nil, newCorruptError(r.no, "overflow run has not the length that its entry says")
+		return nil, newCorruptError(r.no, "the length of an overflow run does not match its entry")
 	}
 	return run, nil
 }

@@ -38,7 +38,7 @@ func AppendState(dst []byte, s State) []byte {
 // *CorruptError if src is too short or the fields are inconsistent.
 func DecodeState(src []byte) (State, []byte, error) {
 	if len(src) < StateBytes {
-		return State{}, nil, newCorruptError(0, "tree state is cut short")
+		return State{}, nil, newCorruptError(0, "tree state is truncated")
 	}
 	s := State{
 		Root:          page.No(binary.LittleEndian.Uint64(src)),

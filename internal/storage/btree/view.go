@@ -60,7 +60,7 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 }
 
 // entryReason is the CorruptError.Reason for an entry that is out of its page's bounds.
-const entryReason = "an entry does not lie in the page as it must"
+const entryReason = "an entry is out of the page's bounds"
 
 // checkEntry returns nil if ok is true, and otherwise a *CorruptError for a malformed entry in page
 // no.

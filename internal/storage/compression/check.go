@@ -35,13 +35,13 @@ func CheckCounts(tx storage.Tx, counted map[uint32]uint64) iter.Seq[error] {
 				c.report(&zdict.UnknownDictionaryError{ID: id})
 			}
 			if err == nil && found && u.refCount != n {
-				c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%d values need it, and %d are counted", n, u.refCount)})
+				c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%d values use it, but its reference count is %d", n, u.refCount)})
 			}
 		}
 		for d, err := range registeredDictionaries(tx) {
 			u, _, usageErr := loadUsage(tx, d.ID)
 			if _, known := counted[d.ID]; err == nil && usageErr == nil && !known && u.refCount != 0 {
-				c.report(&CorruptError{Dictionary: d.ID, Reason: fmt.Sprintf("no value needs it, and %d are counted", u.refCount)})
+				c.report(&CorruptError{Dictionary: d.ID, Reason: fmt.Sprintf("no value uses it, but its reference count is %d", u.refCount)})
 			}
 		}
 	}
@@ -74,13 +74,13 @@ func (c *checker) checkDictionaries() {
 		}
 		c.names[d.ID] = d.Name
 		if _, found, err := loadDictionary(c.tx, d.ID); err != nil || !found {
-			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it stands under another id"}, err))
+			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it is stored under another ID"}, err))
 		}
 		if _, found, err := loadUsage(c.tx, d.ID); err != nil || !found {
-			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it has no count"}, err))
+			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it has no reference count"}, err))
 		}
 		if d.ID >= next {
-			c.report(&CorruptError{Dictionary: d.ID, Reason: "its id may be given again"})
+			c.report(&CorruptError{Dictionary: d.ID, Reason: "its ID could be assigned again"})
 		}
 		if _, err := zdict.NewDecoder(&d, zdict.DecoderOptions{}); err != nil {
 			c.report(err)
@@ -100,7 +100,7 @@ func (c *checker) checkCurrent() {
 		id, err := decodeID(cursor.Value())
 		c.report(err)
 		if dictName, registered := c.names[id]; err == nil && (!registered || dictName != name) {
-			c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%q uses it, which has no such dictionary", name)})
+			c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("it is the current dictionary of %q, but does not exist for that name", name)})
 		}
 	}
 	c.report(cursor.Err())

@@ -102,7 +102,7 @@ func (s *testStore) readOneOrder(n int) error {
 		}
 		got, err := s.svc.Decompress(tx, nil, stored)
 		if err == nil && !bytes.HasPrefix(got, []byte(`{"`)) {
-			err = fmt.Errorf("Decompress returned %q, want a JSON object", got)
+			err = fmt.Errorf("Decompress returned %q, expected a JSON object", got)
 		}
 		return err
 	})

@@ -36,7 +36,7 @@ func (s *Service) decoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) {
 		return s.loadDecoder(tx, id)
 	}
 	if c.registeredTx > tx.ID() { // a value is never older than its dictionary, so the stored bytes are corrupt
-		return nil, &CorruptError{Dictionary: id, Reason: "a value needs it that is older than it is"}
+		return nil, &CorruptError{Dictionary: id, Reason: "a value that is older than the dictionary refers to it"}
 	}
 	return c.decoder, nil
 }

@@ -72,14 +72,14 @@ func decodeState(b []byte) (nextID uint32, err error) {
 		return 0, &zdict.NewerFormatError{What: "registry of dictionaries", Found: uint32(b[0]), Readable: stateVersion}
 	}
 	if len(b) != stateBytes || b[0] != stateVersion {
-		return 0, &CorruptError{Reason: "its state is of an unknown version"}
+		return 0, &CorruptError{Reason: "its state has an unknown version"}
 	}
 	return binary.BigEndian.Uint32(b[stateNextOff:]), nil
 }
 
 func decodeID(b []byte) (uint32, error) {
 	if len(b) != idBytes {
-		return 0, &CorruptError{Reason: "an id does not have 4 bytes"}
+		return 0, &CorruptError{Reason: "an ID does not have 4 bytes"}
 	}
 	return binary.BigEndian.Uint32(b), nil
 }

@@ -21,7 +21,7 @@ func loadDictionary(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, e
 		return d, false, err
 	}
 	if d.ID != id {
-		return d, false, &CorruptError{Dictionary: id, Reason: "its record is of another one"}
+		return d, false, &CorruptError{Dictionary: id, Reason: "its record belongs to another dictionary"}
 	}
 	return d, true, nil
 }

@@ -29,7 +29,7 @@ const (
 func (r Reason) String() string {
 	switch r {
 	case BadTag:
-		return "the tag does not agree"
+		return "the authentication tag does not match"
 	case WrongNumber:
 		return "wrong number"
 	case BadSize:
@@ -68,5 +68,5 @@ type NonceExhaustedError struct{ Flushes uint32 }
 func (*NonceExhaustedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NonceExhaustedError) Error() string {
-	return fmt.Sprintf("%d flushes since the environment was opened: open it anew before the next", e.Flushes)
+	return fmt.Sprintf("%d flushes since the environment was opened: reopen it before the next", e.Flushes)
 }

@@ -45,7 +45,7 @@ func (n *Nonces) Next() (nonce [NonceBytes]byte, err error) {
 		return nonce, err
 	}
 	if _, err := io.ReadFull(n.random, nonce[nonceRandomOff:nonceCountOff]); err != nil {
-		return [NonceBytes]byte{}, fmt.Errorf("draw a nonce: %w", err)
+		return [NonceBytes]byte{}, fmt.Errorf("generate a nonce: %w", err)
 	}
 	if mutation.Is(mutation.ReuseNonce) {
 		return [NonceBytes]byte{1}, nil

@@ -80,31 +80,31 @@ func TestOpenPage_ReportsReason(t *testing.T) {
 		wantTamperError(sealedRun(k, 7, 1), 8, crypt.TamperError{Found: 7, Reason: crypt.WrongNumber}, "encrypted page 8: found page 7 in its place")
 		moved := sealedRun(k, 7, 1)
 		moved[0] = 8
-		wantTamperError(moved, 8, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 8: the tag does not agree")
+		wantTamperError(moved, 8, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 8: the authentication tag does not match")
 		// A page whose header claims a later transaction.
 		newer := sealedRun(k, 7, 1)
 		page.SetTx(newer, page.Tx(newer)+1)
-		wantTamperError(newer, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(newer, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the authentication tag does not match")
 		// A run that is truncated in the file, or by its own header.
 		wantTamperError(sealedRun(k, 7, 3)[:2*page.SizeBytes], 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		truncated := sealedRun(k, 7, 3)
 		page.SetOverflowBytes(truncated, 2*page.SizeBytes-page.HeaderBytes)
-		wantTamperError(truncated, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(truncated, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the authentication tag does not match")
 		huge := sealedRun(k, 7, 2)
 		page.SetOverflowBytes(huge, page.OverflowBytesMax+1)
 		wantTamperError(huge, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		wantTamperError(nil, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		// A page that was never encrypted: first all zeros, then with the checksum that page.Seal
 		// gives a page of an unencrypted environment.
-		wantTamperError(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the tag does not agree")
+		wantTamperError(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the authentication tag does not match")
 		plain := plainRun(7, 1)
 		page.Seal(plain)
-		wantTamperError(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the authentication tag does not match")
 		// A page sealed in another environment of the same database, or with the other algorithm
 		// (the algorithms are numbered 1 and 2).
 		wantTamperError(sealedRun(crypt.NewKeys(k.Algorithm(), sequentialBytes(32, 0), sequentialBytes(16, 101)), 7, 1), 7,
-			crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
-		wantTamperError(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+			crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the authentication tag does not match")
+		wantTamperError(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the authentication tag does not match")
 	})
 }
 
@@ -150,7 +150,7 @@ func TestOpenRecord_DetectsEveryFlippedBit(t *testing.T) {
 		if err := open(55); err != nil {
 			t.Errorf("unmodified record: got %v, want nil", err)
 		}
-		if err := open(56); err == nil || err.Error() != "encrypted record of transaction 56: the tag does not agree" {
+		if err := open(56); err == nil || err.Error() != "encrypted record of transaction 56: the authentication tag does not match" {
 			t.Errorf("OpenRecord with another transaction ID = %v, want a tag mismatch", err)
 		}
 	})

@@ -36,4 +36,4 @@ type BitmapError struct{ No page.No }
 
 func (e *BitmapError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *BitmapError) Error() string { return fmt.Sprintf("page %d is no sound bitmap page", e.No) }
+func (e *BitmapError) Error() string { return fmt.Sprintf("page %d is not a valid bitmap page", e.No) }

@@ -16,5 +16,5 @@ type FormatError struct {
 func (*FormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("no recording of I/O: line %d: %s", e.Line, e.Reason)
+	return fmt.Sprintf("invalid I/O recording: line %d: %s", e.Line, e.Reason)
 }

@@ -101,7 +101,7 @@ func (d *decoder) decode(text []byte) (reason string) {
 		return d.decodeHead(text)
 	}
 	if d.sawLastLine {
-		return "something follows the last line"
+		return "there is data after the last line"
 	}
 	var line bodyLine
 	if err := json.Unmarshal(text, &line); err != nil {
@@ -115,11 +115,11 @@ func (d *decoder) decode(text []byte) (reason string) {
 	case line.Events != nil:
 		d.sawLastLine = true
 		if *line.Events != d.eventCount {
-			return fmt.Sprintf("%d events are announced, %d are there", *line.Events, d.eventCount)
+			return fmt.Sprintf("%d events are declared, but %d are present", *line.Events, d.eventCount)
 		}
 		return ""
 	}
-	return "neither an environment nor an event nor the end"
+	return "expected an environment, an event or the end marker"
 }
 
 func (d *decoder) decodeHead(text []byte) (reason string) {
@@ -147,7 +147,7 @@ func (d *decoder) addEnvironment(line *bodyLine) (reason string) {
 
 func (d *decoder) addEvent(line *bodyLine) (reason string) {
 	if len(d.export.Environments) == 0 {
-		return "an event stands before the first environment"
+		return "an event appears before the first environment"
 	}
 	if d.eventCount == fileEventsMax {
 		return fmt.Sprintf("more than %d events", fileEventsMax)
@@ -158,7 +158,7 @@ func (d *decoder) addEvent(line *bodyLine) (reason string) {
 	}
 	env := &d.export.Environments[len(d.export.Environments)-1]
 	if n := len(env.Events); n > 0 && env.Events[n-1].Sequence >= e.Sequence {
-		return "the sequence does not grow"
+		return "the sequence number does not increase"
 	}
 	env.Events = append(env.Events, e)
 	d.eventCount++

@@ -124,7 +124,7 @@ func TestReadExport_ReportsLineAndReason(t *testing.T) {
 	wantFormatError(1, "out of range", replace("2026-03-01T12:01:", "1926-03-01T12:01:"))
 	wantFormatError(3, "unknown type", replace("JournalWrite", "JournalBurn"))
 	wantFormatError(3, "sequences begin with 1", replace(`"Sequence":4`, `"Sequence":0`))
-	wantFormatError(4, "does not grow", replace(`"Sequence":5`, `"Sequence":4`))
+	wantFormatError(4, "does not increase", replace(`"Sequence":5`, `"Sequence":4`))
 	wantFormatError(3, "size is negative", replace(`"Size":4096`, `"Size":-1`))
 	wantFormatError(3, "duration is out of range", replace(`"Duration":0.123456`, `"Duration":-0.1`))
 	wantFormatError(3, "duration is out of range", replace(`"Duration":0.123456`, `"Duration":562949953.5`))
@@ -133,7 +133,7 @@ func TestReadExport_ReportsLineAndReason(t *testing.T) {
 	wantFormatError(2, "before the first environment", replace(strings.Split(valid, "\n")[1]+"\n", ""))
 	wantFormatError(3, "neither", replace(strings.Split(valid, "\n")[2], "{}"))
 	wantFormatError(7, "4 events are announced", replace(`"Events":3`, `"Events":4`))
-	wantFormatError(8, "follows the last line", valid+"{}\n")
+	wantFormatError(8, "after the last line", valid+"{}\n")
 	wantFormatError(7, "ends before", replace("{\"Events\":3}\n", ""))
 	wantFormatError(2, "longer than", replace(`"Type":"Documents"`, `"Type":"`+strings.Repeat("D", 100_000)+`"`))
 }

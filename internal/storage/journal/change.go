@@ -58,27 +58,27 @@ func appendChange(dst []byte, page uint64, pages int, kind ChangeKind) []byte {
 func DecodeChange(src []byte) (c Change, rest []byte, err error) {
 	page, n := binary.Uvarint(src)
 	if n <= 0 {
-		return Change{}, nil, &DecodeError{Reason: "a change without page number"}
+		return Change{}, nil, &DecodeError{Reason: "a change has no page number"}
 	}
 	src = src[n:]
 	pagesAndKind, n := binary.Uvarint(src)
 	if n <= 0 {
-		return Change{}, nil, &DecodeError{Reason: "a change without kind"}
+		return Change{}, nil, &DecodeError{Reason: "a change has no kind"}
 	}
 	src = src[n:]
 	pages := pagesAndKind >> 2
 	if pages == 0 || pages > PayloadBytesMax/PageBytes {
-		return Change{}, nil, &DecodeError{Reason: "a run of no or too many pages"}
+		return Change{}, nil, &DecodeError{Reason: "a run has an invalid number of pages"}
 	}
 	c = Change{Page: page, Pages: int(pages), Kind: ChangeKind(pagesAndKind & 3)}
 	if c.Kind == Free {
 		return c, src, nil
 	}
 	if c.Kind > Free {
-		return Change{}, nil, &DecodeError{Reason: "a change of unknown kind"}
+		return Change{}, nil, &DecodeError{Reason: "a change has an unknown kind"}
 	}
 	if len(src) < changeHashBytes {
-		return Change{}, nil, &DecodeError{Reason: "a change without hash"}
+		return Change{}, nil, &DecodeError{Reason: "a change has no hash"}
 	}
 	c.Hash = binary.LittleEndian.Uint64(src)
 	src = src[changeHashBytes:]

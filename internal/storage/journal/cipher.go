@@ -56,7 +56,7 @@ func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
 	case d.Cipher == nil:
 		return nil, &DecodeError{Reason: "the payload is encrypted"}
 	case algorithm != d.Cipher.Algorithm():
-		return nil, &DecodeError{Reason: "the payload is encrypted in another way"}
+		return nil, &DecodeError{Reason: "the payload is encrypted with another algorithm"}
 	}
 	associated := [HeaderBytes]byte(header)
 	clear(associated[hashOff:versionOff])
@@ -68,7 +68,7 @@ func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
 	}
 	plain := d.plain[:copy(d.plain[:cap(d.plain)], payload)]
 	if err := d.Cipher.OpenRecord(plain, tag, nonce, binary.LittleEndian.Uint64(header[txOff:]), associated[:]); err != nil {
-		return nil, &DecodeError{Reason: "the payload is not what was encrypted"}
+		return nil, &DecodeError{Reason: "the payload fails authentication"}
 	}
 	return plain, nil
 }

@@ -112,7 +112,7 @@ func appendRange(dst []byte, distance int, content []byte) []byte {
 func decodeRange(src []byte, off, size int) (content []byte, start int, rest []byte, err error) {
 	length, n := binary.Uvarint(src)
 	if n <= 0 {
-		return nil, 0, nil, &DecodeError{Reason: "a range without length"}
+		return nil, 0, nil, &DecodeError{Reason: "a range has no length"}
 	}
 	src = src[n:]
 	if length == 0 {
@@ -120,15 +120,15 @@ func decodeRange(src []byte, off, size int) (content []byte, start int, rest []b
 	}
 	distance, n := binary.Uvarint(src)
 	if n <= 0 {
-		return nil, 0, nil, &DecodeError{Reason: "a range without distance"}
+		return nil, 0, nil, &DecodeError{Reason: "a range has no offset"}
 	}
 	src = src[n:]
 	remaining := uint64(size - off)
 	if distance > remaining || length > remaining-distance {
-		return nil, 0, nil, &DecodeError{Reason: "a range beyond the end of its page"}
+		return nil, 0, nil, &DecodeError{Reason: "a range extends beyond the end of its page"}
 	}
 	if length > uint64(len(src)) {
-		return nil, 0, nil, &DecodeError{Reason: "a range with too few bytes"}
+		return nil, 0, nil, &DecodeError{Reason: "a range is truncated"}
 	}
 	return src[:length:length], off + int(distance), src[length:], nil
 }

@@ -58,7 +58,7 @@ func listFiles(fsys vfs.FS, dir string) (listing, error) {
 		}
 		info, err := fsys.Stat(path.Join(dir, name))
 		if err != nil {
-			return listing{}, fmt.Errorf("look at journal %q: %w", name, err)
+			return listing{}, fmt.Errorf("stat journal %q: %w", name, err)
 		}
 		if isSpare {
 			l.spares = append(l.spares, fileInfo{Number: number, SizeBytes: info.SizeBytes})

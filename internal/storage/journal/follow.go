@@ -164,7 +164,7 @@ func ReadUnpadded(record []byte) (Header, error) {
 		return Header{}, &DecodeError{Reason: fmt.Sprintf("%d bytes, the record has %d", len(record), HeaderBytes+stored)}
 	}
 	if xxh3.Hash(record[versionOff:]) != binary.LittleEndian.Uint64(record[hashOff:]) {
-		return Header{}, &DecodeError{Reason: "the hash does not agree"}
+		return Header{}, &DecodeError{Reason: "the hash does not match"}
 	}
 	return decodeHeader(record), nil
 }

@@ -71,7 +71,7 @@ func (p *pool) convertUnusedToSpares() error {
 	for n := len(p.files); n > 0 && p.files[n-1].Number > p.opts.LastReplayedJournal; n-- {
 		f := p.files[n-1]
 		if err := p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))); err != nil {
-			return fmt.Errorf("keep unused journal %d: %w", f.Number, err)
+			return fmt.Errorf("recycle unused journal %d: %w", f.Number, err)
 		}
 		p.files, p.spares = p.files[:n-1], append(p.spares, f)
 	}
@@ -208,13 +208,13 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 	if recycle {
 		source, size = p.opts.path(spareName(spare.Number)), spare.SizeBytes
 	} else if err := p.createZeroed(source, size); err != nil {
-		return nil, fmt.Errorf("make journal %d: %w", number, errors.Join(err, p.removeIfExists(source)))
+		return nil, fmt.Errorf("create journal %d: %w", number, errors.Join(err, p.removeIfExists(source)))
 	}
 	if err := p.opts.FS.Rename(source, name); err != nil {
 		if recycle {
 			p.putBack(&p.spares, spare)
 		}
-		return nil, fmt.Errorf("name journal %d: %w", number, err)
+		return nil, fmt.Errorf("rename journal %d: %w", number, err)
 	}
 	// vfs.ErrExhausted means that the sync was not even attempted, so it is safe to try again
 	// later.
@@ -326,7 +326,7 @@ func (p *pool) retireFile(retired fileInfo, keep bool) error {
 	}
 	if err := p.opts.FS.Rename(name, p.opts.path(spareName(retired.Number))); err != nil {
 		p.putBack(&p.files, retired)
-		return fmt.Errorf("keep used journal %d: %w", retired.Number, err)
+		return fmt.Errorf("recycle used journal %d: %w", retired.Number, err)
 	}
 	p.mu.Lock()
 	p.spares = append(p.spares, retired)

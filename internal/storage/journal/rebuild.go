@@ -61,7 +61,7 @@ func (r *Rebuilder) Add(record []byte) error {
 func checkFollows(h Header, env EnvID, previous Start) error {
 	switch {
 	case h.Env != env:
-		return &DecodeError{Reason: fmt.Sprintf("transaction %d is of another environment", h.Tx)}
+		return &DecodeError{Reason: fmt.Sprintf("transaction %d belongs to another environment", h.Tx)}
 	case h.Tx != previous.Tx+1:
 		return &DecodeError{Reason: fmt.Sprintf("transaction %d does not follow transaction %d", h.Tx, previous.Tx)}
 	case h.Prev != previous.Hash || h.Journal < previous.Journal:

@@ -109,11 +109,11 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 	}
 	size = paddedBytes(HeaderBytes + stored)
 	if len(src) < size {
-		return Header{}, 0, &DecodeError{Reason: "fewer bytes than the record has"}
+		return Header{}, 0, &DecodeError{Reason: "the record is truncated"}
 	}
 	hash := binary.LittleEndian.Uint64(src[hashOff:])
 	if xxh3.Hash(src[versionOff:HeaderBytes+stored]) != hash && !mutation.Is(mutation.TrustTornRecord) {
-		return Header{}, 0, &DecodeError{Reason: "the hash does not agree"}
+		return Header{}, 0, &DecodeError{Reason: "the hash does not match"}
 	}
 	return decodeHeader(src), size, nil
 }
@@ -191,11 +191,11 @@ func storedBytes(src []byte) (int, error) {
 		return 0, &DecodeError{Reason: fmt.Sprintf("version %d, this program reads version %d", v, Version)}
 	}
 	if binary.LittleEndian.Uint16(src[stateLenOff:]) > StateBytesMax {
-		return 0, &DecodeError{Reason: "more state than a header holds"}
+		return 0, &DecodeError{Reason: "the state is too large for a header"}
 	}
 	stored := binary.LittleEndian.Uint64(src[storedOff:])
 	if stored > uint64(s2.MaxEncodedLen(PayloadBytesMax)) {
-		return 0, &DecodeError{Reason: "a payload longer than the bound"}
+		return 0, &DecodeError{Reason: "the payload exceeds the size limit"}
 	}
 	return int(stored), nil
 }
@@ -210,7 +210,7 @@ func (d *Decoder) decompress(header, payload []byte) ([]byte, error) {
 		return payload, nil
 	}
 	if n, err := s2.DecodedLen(payload); err != nil || uint64(n) != raw || raw > PayloadBytesMax {
-		return nil, &DecodeError{Reason: "the compressed payload has another length"}
+		return nil, &DecodeError{Reason: "the compressed payload has the wrong length"}
 	}
 	if uint64(cap(d.raw)) < raw {
 		clear(d.raw[:cap(d.raw)])

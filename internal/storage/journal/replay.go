@@ -311,7 +311,7 @@ func (w *fileWindow) open(opts *Options, number uint64) error {
 	size, err := handle.Size()
 	if err != nil {
 		_ = handle.Close() // the file was only opened for reading
-		return fmt.Errorf("look at journal %d: %w", number, err)
+		return fmt.Errorf("stat journal %d: %w", number, err)
 	}
 	w.handle, w.number, w.size = handle, number, size&^(BlockBytes-1)
 	w.buf = w.buf[:0]

@@ -20,7 +20,7 @@ func allocRegion(n int, o Options) (region, error) {
 	n = (n + pageBytes - 1) / pageBytes * pageBytes
 	bytes, err := systemAlloc(n)
 	if err != nil {
-		return region{}, fault.Errorf(fault.Unavailable, "take %d bytes outside the heap: %w", n, err)
+		return region{}, fault.Errorf(fault.Unavailable, "allocate %d bytes outside the heap: %w", n, err)
 	}
 	r := region{bytes: bytes}
 	if err := systemLock(bytes); err != nil {

@@ -37,7 +37,7 @@ func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 	defer clear(key[:])
 	s := &Sealed{pad: new([KeyBytes]byte)}
 	if _, err := io.ReadFull(random, s.pad[:]); err != nil {
-		return nil, fmt.Errorf("draw a pad: %w", err)
+		return nil, fmt.Errorf("generate a pad: %w", err)
 	}
 	var err error
 	if s.memory, err = allocRegion(plaintextOff+KeyBytes, o); err != nil {

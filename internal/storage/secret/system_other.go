@@ -6,7 +6,7 @@ import "errors"
 
 // lockHint is the advice in the message of a LockError. On this system the package uses the Go
 // heap, and locking always fails.
-const lockHint = "this system has no memory that Rookery knows how to lock"
+const lockHint = "locking memory is not supported on this system"
 
 func systemPageBytes() int { return FrameBytes }
 

@@ -75,7 +75,7 @@ func (c *checker) checkSections() {
 // returns the next section, or zero if there is none or it cannot be determined.
 func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 	if _, visited := c.pendingLevels[no]; visited {
-		c.report(newCorruptError(no, "the list of sections is a ring"))
+		c.report(newCorruptError(no, "the list of sections has a cycle"))
 		return 0
 	}
 	h, err := readHeaderPage(c.view.reader, no)
@@ -84,7 +84,7 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 		return 0
 	}
 	c.expect(h.no() == no && page.Owner(h) == uint64(no), no, "header of another section")
-	c.expect(h.link(previousOff) == prev, no, "the section before does not lead here")
+	c.expect(h.link(previousOff) == prev, no, "the previous section does not link to this one")
 	c.pendingLevels[no] = h.highestLevel()
 	c.checkSection(h, no)
 	return h.link(nextOff)
@@ -100,7 +100,7 @@ func (c *checker) checkSection(h headerPage, no page.No) {
 	for i := range h.createdCount() {
 		page.WithScope(c.view.reader, func() { c.checkDataPage(h, no, i) })
 	}
-	c.expect(!slices.ContainsFunc(h[levelsOff+h.createdCount():levelsOff+SectionPagesMax-1], isNonzero), no, "levels of pages that are not made")
+	c.expect(!slices.ContainsFunc(h[levelsOff+h.createdCount():levelsOff+SectionPagesMax-1], isNonzero), no, "an uninitialized page has a free-space level")
 	c.expect(h.createdCount() > 0 && !h.isEmpty(), no, "a section without rows")
 }
 
@@ -118,9 +118,9 @@ func (c *checker) checkDataPage(h headerPage, headerNo page.No, i int) {
 	c.expect(page.Number(d) == no && d.headerNo() == headerNo, no, "data page of another section")
 	if no == c.view.state.Active {
 		c.found.Active = no
-		c.expect(h.levels()[i] == levelFull, no, "the active page is offered to others")
+		c.expect(h.levels()[i] == levelFull, no, "the active page is listed as available")
 	} else {
-		c.expect(h.levels()[i] == d.level(), no, "the header has another level of room")
+		c.expect(h.levels()[i] == d.level(), no, "the header has a different free-space level")
 	}
 	c.checkCells(d, no)
 	c.checkFreeSlots(d, no)
@@ -137,7 +137,7 @@ func (c *checker) checkCells(d dataPage, no page.No) {
 		}
 		cell, stub, ok := d.cell(slot)
 		if !ok {
-			c.report(newCorruptError(no, "a cell leaves the page"))
+			c.report(newCorruptError(no, "a cell extends beyond the page"))
 			continue
 		}
 		if off, _ := d.slot(slot); len(cell) > 0 {
@@ -159,7 +159,7 @@ func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
 	c.found.Rows++
 	if !stub {
 		c.found.Bytes += uint64(len(cell))
-		c.expect(len(cell) <= CellBytesMax, no, "a long row lies in the page")
+		c.expect(len(cell) <= CellBytesMax, no, "a long row is stored in the page")
 		return
 	}
 	runNo := stubTarget(cell)
@@ -172,8 +172,8 @@ func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
 	c.markReached(runNo, page.RunLenForValue(n))
 	c.found.Bytes += uint64(n)
 	c.found.OverflowPages += uint64(page.RunLenForValue(n))
-	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.headerNo(), runNo, "run of a row in another section")
-	c.expect(n > CellBytesMax, runNo, "run of a row that is short")
+	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.headerNo(), runNo, "the overflow run belongs to another section")
+	c.expect(n > CellBytesMax, runNo, "a short row has an overflow run")
 }
 
 // checkFreeSlots checks that the free slot chain contains each free slot exactly once.
@@ -218,8 +218,8 @@ func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.N
 		c.report(err)
 		return 0
 	}
-	c.expect(highest == level && h.listLevel() == level, no, "in the list of another level of room")
-	c.expect(h.link(prevInListOff) == prev, no, "the section before in the list does not lead here")
+	c.expect(highest == level && h.listLevel() == level, no, "in the list of another free-space level")
+	c.expect(h.link(prevInListOff) == prev, no, "the previous section in the list does not link to this one")
 	return h.link(nextInListOff)
 }
 
@@ -233,7 +233,7 @@ func (c *checker) checkUnlistedAndCounts() {
 		highest := c.pendingLevels[no]
 		// no page.WithScope is needed, because this reads only one page per section
 		h, err := readHeaderPage(c.view.reader, no)
-		c.expect(err == nil && highest == levelFull && h.listLevel() == levelFull, no, "has room and is in no list")
+		c.expect(err == nil && highest == levelFull && h.listLevel() == levelFull, no, "has free space, but is in no list")
 	}
 	if !c.damaged {
 		c.expect(c.found == c.view.state, 0, "the counts of the state are wrong")

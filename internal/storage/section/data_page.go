@@ -20,7 +20,7 @@ func asDataPage(p []byte, no page.No) (dataPage, error) {
 	lower, upper := page.Lower(p), page.Upper(p)
 	switch {
 	case lower < slotsOff || lower > upper || upper > page.SizeBytes:
-		return nil, newCorruptError(no, "slots and cells overlap or leave the page")
+		return nil, newCorruptError(no, "slots and cells overlap or extend beyond the page")
 	case (lower-slotsOff)%slotBytes != 0 || d.slotCount() > slotsMax || d.firstFree() > d.slotCount():
 		return nil, newCorruptError(no, "impossible slots")
 	case page.Dead(p) > page.SizeBytes-upper:

@@ -55,7 +55,7 @@ func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
 		if i := h.findPage(level); i >= 0 {
 			return s.activateAt(no, i)
 		}
-		return nil, newCorruptError(no, "listed with room that it does not have")
+		return nil, newCorruptError(no, "listed with more free space than it has")
 	}
 	return s.activateNew()
 }

@@ -50,7 +50,7 @@ func (s *Sections) ReserveInsert(n int) (RowID, []byte, error) {
 	}
 	slot, cell, ok := d.allocCell(cellBytes(n))
 	if !ok {
-		return 0, nil, newCorruptError(s.state.Active, "room in the page is not where its header says")
+		return 0, nil, newCorruptError(s.state.Active, "the free space of the page does not match its header")
 	}
 	s.state.Rows++
 	s.state.Bytes += uint64(n)
@@ -174,7 +174,7 @@ func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 	}
 	cell, ok := d.resize(id.Slot(), cellBytes(n))
 	if !ok {
-		return nil, newCorruptError(id.Page(), "room in the page is not where its header says")
+		return nil, newCorruptError(id.Page(), "the free space of the page does not match its header")
 	}
 	s.state.Bytes += uint64(n) - uint64(oldLen)
 	buf, err := s.rowBuffer(d, id.Slot(), cell, n)

@@ -40,7 +40,7 @@ func AppendState(dst []byte, s State) []byte {
 // *CorruptError if src is too short or the fields are inconsistent.
 func DecodeState(src []byte) (State, []byte, error) {
 	if len(src) < StateBytes {
-		return State{}, nil, newCorruptError(0, "the state is cut short")
+		return State{}, nil, newCorruptError(0, "the state is truncated")
 	}
 	number := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
 	s := State{
@@ -49,7 +49,7 @@ func DecodeState(src []byte) (State, []byte, error) {
 		Sections:  number(5), Rows: number(6), Bytes: number(7), Pages: number(8), OverflowPages: number(9),
 	}
 	if (s.First == 0) != (s.Sections == 0) || (s.First == 0) != (s.Active == 0) || s.First == 0 && s.Rows != 0 {
-		return State{}, nil, newCorruptError(s.First, "the state contradicts itself")
+		return State{}, nil, newCorruptError(s.First, "the state is inconsistent")
 	}
 	return s, src[StateBytes:], nil
 }

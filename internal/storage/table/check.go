@@ -104,7 +104,7 @@ func (c *checker) loadVerifiedRow(ix *index, e entry) (row Row, ok bool) {
 	}
 	c.key = ix.appendKey(c.key[:0], &row)
 	if !bytes.Equal(c.key, e.key) {
-		c.report(c.indexError(ix, e.key, fmt.Sprintf("leads to a row whose key is %q", c.key)))
+		c.report(c.indexError(ix, e.key, fmt.Sprintf("points to a row whose key is %q", c.key)))
 		return row, false
 	}
 	return row, true
@@ -124,7 +124,7 @@ func (c *checker) checkHasEntry(ix *index, id []byte, row *Row) error {
 	case !ok:
 		return c.indexError(ix, c.key[:n], "the row's entry is missing")
 	case !ix.allowsDuplicates() && !bytes.Equal(value, id):
-		return c.indexError(ix, c.key[:n], "the row's entry leads to another row")
+		return c.indexError(ix, c.key[:n], "the row's entry points to another row")
 	}
 	return nil
 }

@@ -214,7 +214,7 @@ func (ic *indexCopier) copyEntry(key, id []byte) error {
 		return err
 	}
 	if ic.key = ic.ix.appendKey(ic.key[:0], &row); !bytes.Equal(ic.key, key) {
-		return ic.indexError(key, "leads to a row of another key")
+		return ic.indexError(key, "points to a row with another key")
 	}
 	var rowID section.RowID
 	if ic.ix == ic.leading {
@@ -245,7 +245,7 @@ func (ic *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
 		return 0, err
 	}
 	if !ok {
-		return 0, ic.indexError(ic.key, "leads to a row that the leading index does not have")
+		return 0, ic.indexError(ic.key, "points to a row that the leading index does not have")
 	}
 	return ic.table.decodeRowID(ic.leading, ic.key, value)
 }

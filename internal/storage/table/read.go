@@ -113,7 +113,7 @@ func (t *Table) parseRow(id section.RowID, b []byte, row *Row) error {
 		reason = "a row of another table"
 	}
 	if reason == "" && row.Fields() != t.schema.Fields {
-		reason = "another number of fields than the table's rows have"
+		reason = "the row has the wrong number of fields"
 	}
 	if reason != "" {
 		return corruptRow(t.schema.Name, uint64(id), reason)
@@ -130,7 +130,7 @@ func (t *Table) decodeRowID(ix *index, key, value []byte) (section.RowID, error)
 }
 
 func (t *Table) badRowIDError(ix *index, key []byte) error {
-	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Reason: "the entry holds no row id"}
+	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Reason: "the entry has no row ID"}
 }
 
 // appendKey appends row's key in ix to dst, without the row ID that follows it in a non-unique

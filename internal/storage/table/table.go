@@ -161,7 +161,7 @@ func (w *writeOp) encodeRow(fields [][]byte) {
 	}
 	if size > row.BytesMax {
 		w.err = fault.Errorf(fault.TooLarge,
-			"table %q: a row of %d bytes passes the bound of %d",
+			"table %q: a row of %d bytes exceeds the limit of %d",
 			t.schema.Name, size, row.BytesMax)
 		return
 	}
@@ -197,7 +197,7 @@ func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 	}
 	if len(key) > limit {
 		w.err = fault.Errorf(fault.TooLarge,
-			"table %q: a key of %d bytes for index %q passes the bound of %d",
+			"table %q: a key of %d bytes for index %q exceeds the limit of %d",
 			w.table.schema.Name, len(key), ix.Name, limit)
 	}
 	if len(key) == 0 || ix.Uint64 && len(key) != 8 {

@@ -92,7 +92,7 @@ func (l *logicalBackup) export(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := l.uploads[0].parent; parent != nil {
 		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
-			return logical.Result{}, &logical.FullNeededError{Reason: "the last backup does not say where it ends"}
+			return logical.Result{}, &logical.FullNeededError{Reason: "the last backup does not record where it ends"}
 		}
 	}
 	pace := pacer{env: l.env}

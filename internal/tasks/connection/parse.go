@@ -180,7 +180,7 @@ func (s QueueSettings) validate() error {
 	case s.BrokerType != Kafka && s.BrokerType != RabbitMQ:
 		return Invalidf("BrokerType is %q: this server supports Kafka and RabbitMq", s.BrokerType)
 	case s.BrokerType == Kafka && (s.Kafka == nil || strings.TrimSpace(s.Kafka.BootstrapServers) == ""):
-		return Invalidf("KafkaConnectionSettings.BootstrapServers is missing: give host:port, or several with commas between")
+		return Invalidf("KafkaConnectionSettings.BootstrapServers is missing: give host:port, or several, separated by commas")
 	case s.Kafka != nil && strings.Contains(s.Kafka.BootstrapServers, "@"):
 		return Invalidf("KafkaConnectionSettings.BootstrapServers has credentials: use the options sasl.username and sasl.password")
 	case s.BrokerType == RabbitMQ && (s.RabbitMQ == nil || strings.TrimSpace(s.RabbitMQ.ConnectionString) == ""):

@@ -67,7 +67,7 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err
 		case !isMask(value):
 			return value
 		case secrets[property] == "":
-			err = cmp.Or(err, Invalidf("%s is %s, which only stands for a stored secret: send the secret itself", property, redact.Mask))
+			err = cmp.Or(err, Invalidf("%s is %s, which is only a placeholder for a stored secret: send the secret itself", property, redact.Mask))
 		case !sameRecipient:
 			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself",
 				property, redact.Mask))

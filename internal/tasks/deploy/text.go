@@ -98,7 +98,7 @@ func checkKnown(given, normalized Object) error {
 	known := slices.Sorted(maps.Keys(normalized))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if !isZero(given[name]) && !slices.ContainsFunc(known, func(other string) bool { return strings.EqualFold(name, other) }) {
-			return fmt.Errorf("the property %q is unknown: there are %s", name, strings.Join(known, ", "))
+			return fmt.Errorf("the property %q is unknown: the properties are %s", name, strings.Join(known, ", "))
 		}
 	}
 	return nil

@@ -162,7 +162,7 @@ func (d *dryRunner) addResult(id string, result transform.Result, err error) err
 	}
 	if d.outputBytes += result.Bytes; d.outputBytes > dryRunBytesMax {
 		return fault.Errorf(fault.TooLarge,
-			"the script makes more than %d MiB of these documents: try fewer",
+			"the script produces more than %d MiB for these documents: try fewer",
 			dryRunBytesMax>>20)
 	}
 	if !failed && !result.Skip {

@@ -91,7 +91,7 @@ func guardedCall[T any](ctx context.Context, g *guardedDestination, timeout time
 		}
 	}
 	if result.err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		result.err = fmt.Errorf("the destination has not answered within %v", timeout)
+		result.err = fmt.Errorf("the destination has not responded within %v", timeout)
 	}
 	return result.value, result.err
 }

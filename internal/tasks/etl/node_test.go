@@ -87,7 +87,7 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	})
 }
 
-// isLong reports whether a change has Long set, which stands for a value that is too long for a
+// isLong reports whether a change has Long set, which represents a value that is too long for a
 // column. By default, the test's destination refuses such changes.
 func isLong(c *load.Change) bool {
 	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)

@@ -126,7 +126,7 @@ func (s *session) chooseMark(saved TransformProgress, atDestination Mark) (_ Mar
 	switch {
 	case s.confirmedSequence < saved.Loaded:
 		s.options.OnEvent(Event{
-			Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone",
+			Text: fmt.Sprintf("ETL task %s is resending what %s has lost, except for deletes whose tombstones were purged",
 				s.task.Definition.Name, s.task.Connection.Name),
 		})
 		atDestination.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark

@@ -49,13 +49,13 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 	c := &Configuration{Interval: intervalDefault}
 	if seconds != nil {
 		if *seconds < 1 || *seconds > intervalSecondsMax {
-			return nil, &InvalidError{Reason: fmt.Sprintf("%s is %d, wanted 1 to %d", name, *seconds, intervalSecondsMax)}
+			return nil, &InvalidError{Reason: fmt.Sprintf("%s is %d, but must be between 1 and %d", name, *seconds, intervalSecondsMax)}
 		}
 		c.Interval = time.Duration(*seconds) * time.Second
 	}
 	if in.MaxItemsToProcess != nil {
 		if c.ItemsMax = *in.MaxItemsToProcess; c.ItemsMax < 1 {
-			return nil, &InvalidError{Reason: fmt.Sprintf("MaxItemsToProcess is %d, it must be above 0", c.ItemsMax)}
+			return nil, &InvalidError{Reason: fmt.Sprintf("MaxItemsToProcess is %d, but must be positive", c.ItemsMax)}
 		}
 	}
 	if in.Disabled {

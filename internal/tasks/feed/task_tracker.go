@@ -150,7 +150,7 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	}
 	overdue, reason := retained > t.options.HeldTombstonesMax, ""
 	if overdue {
-		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.options.HeldTombstonesMax)
+		reason = fmt.Sprintf("More than %d deletes behind: tombstones are no longer retained for it", t.options.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),

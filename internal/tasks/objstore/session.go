@@ -167,7 +167,7 @@ func (c *credentials) addSecret(secrets redact.Source) error {
 	switch text := value.Reveal(); {
 	case strings.HasPrefix(strings.TrimSpace(text), "{") && json.Valid([]byte(text)):
 		if !c.addJSON([]byte(text)) {
-			return Invalidf("%[1]sSettings.SecretName: the JSON in secret %[2]q must have members of %[1]sSettings", c.Kind(), name)
+			return Invalidf("%[1]sSettings.SecretName: the JSON in secret %[2]q must have properties of %[1]sSettings", c.Kind(), name)
 		}
 	case c.S3 != nil:
 		c.S3.AwsSecretKey = text
@@ -193,7 +193,7 @@ func (c *credentials) addScriptOutput(ctx context.Context, s *Script) error {
 	}
 	defer clear(output)
 	if !c.addJSON(bytes.TrimPrefix(output, []byte("\ufeff"))) { // PowerShell writes a byte order mark
-		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time",
+		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with properties of %sSettings, and optionally Expiration as an RFC 3339 time",
 			s.Exec, c.Kind())
 	}
 	return nil

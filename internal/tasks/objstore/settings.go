@@ -163,7 +163,7 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 		case value != redact.Mask:
 			return value, nil
 		case known[property] == "":
-			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself",
+			return "", Invalidf("%s is %s, which is only a placeholder for a secret that is stored for the same server: send the secret itself",
 				property, redact.Mask)
 		}
 		return known[property], nil

@@ -86,7 +86,7 @@ func CompareExisting(ctx context.Context, t Target, name string, c Content) erro
 	r, err := t.Get(ctx, name, 0, c.Size+1)
 	// the file has disappeared again; a plain error makes Retry repeat the Put
 	if _, missing := errors.AsType[*MissingError](err); missing {
-		return fmt.Errorf("the upload of %q was disturbed: somebody else has deleted the file or its parts", name)
+		return fmt.Errorf("the upload of %q failed: another client has deleted the file or its parts", name)
 	} else if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ type commitResult struct {
 
 // errScriptBudget reports that the command has used up urgentTimeMax for running scripts. Run then
 // ends the batch before the current item, without failing.
-var errScriptBudget = errors.New("the time for scripts in the writer is over")
+var errScriptBudget = errors.New("the time limit for scripts in the writer is exceeded")
 
 func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	c.commitResult, c.rejectedAt, c.topics, c.planState = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: urgentTimeMax, Urgent: true}

@@ -83,7 +83,7 @@ func (d *Definition) Check(engine *script.Engine) error {
 			return err
 		}
 		if slices.ContainsFunc(d.Scripts[:i], func(other Script) bool { return strings.EqualFold(other.Name, s.Name) }) {
-			return invalidField(field+".Name", "%q is there twice; names are case-insensitive", s.Name)
+			return invalidField(field+".Name", "%q is listed twice; names are case-insensitive", s.Name)
 		}
 		for _, queue := range s.Queues {
 			if s.Disabled {

@@ -23,7 +23,7 @@ func (e *RefusedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *RefusedError) Error() string {
 	if e.Message == "" {
-		return fmt.Sprintf("the response is %d %s, and not that of a database server", e.Status, http.StatusText(e.Status))
+		return fmt.Sprintf("the response is %d %s, and does not come from a database server", e.Status, http.StatusText(e.Status))
 	}
 	return e.Message
 }

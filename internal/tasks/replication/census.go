@@ -163,11 +163,11 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 			return err
 		}
 		if kind != censusKind {
-			return bundle.InvalidItem("a message of another kind")
+			return bundle.InvalidItem("unexpected message kind")
 		}
 		var part censusPart
 		if err := json.Unmarshal(text, &part); err != nil {
-			return fmt.Errorf("which documents there are: %w", err)
+			return fmt.Errorf("decode the list of documents: %w", err)
 		}
 		// Probe the counters and time series (see probe.go) before applying the last part. That
 		// part completes the census, so if the probes are interrupted, the next session repeats

@@ -50,11 +50,11 @@ func receiveContent(
 		case kind == contentEndKind:
 			c, err = upload.Finish(ctx)
 			if err == nil && c.Hash != h {
-				err = bundle.InvalidItem("the content of an attachment that has another hash")
+				err = bundle.InvalidItem("the content of an attachment does not match its hash")
 			}
 			return c, err == nil, err
 		default:
-			return c, false, bundle.InvalidItem("a message of another kind")
+			return c, false, bundle.InvalidItem("unexpected message kind")
 		}
 	}
 }

@@ -175,7 +175,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 // handleAck records an acknowledgement, and sends the contents that it requests.
 func (e *exporter) handleAck(a externalAck) error {
 	if a.Answered < e.lastAck.Answered || a.Answered > e.requestsSent {
-		return refusedf("an answer is about no batch that was sent")
+		return refusedf("an acknowledgment matches no batch that was sent")
 	}
 	if a.Answered > e.lastAck.Answered {
 		e.set.external.recordAck(e.peer)
@@ -189,7 +189,7 @@ func (e *exporter) handleAck(a externalAck) error {
 	for _, name := range a.Wants {
 		h, ok := blob.ParseHash(name)
 		if !ok || len(e.allowedContents) == 0 || !e.allowedContents[0][h] {
-			return refusedf("a content was asked for that belongs to no document that was sent")
+			return refusedf("the requested attachment belongs to no document that was sent")
 		}
 		if err := e.sendContent(h); err != nil {
 			return err
@@ -233,7 +233,7 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 		}
 	}
 	if len(e.lastAck.Has) != len(etags) {
-		return refusedf("an answer is about other documents")
+		return refusedf("the response to an offer has the wrong number of documents")
 	}
 	for i, has := range e.lastAck.Has {
 		if has != 0 {

@@ -87,7 +87,7 @@ func negotiate(local *hello, session *Session, text []byte) (agreed agreement, e
 	}
 	for _, name := range [...]string{remote.Database, remote.GroupID, remote.Replica, remote.Tag, remote.Link} {
 		if len(name) > nameBytesMax || name != sanitize(name) || remote.GroupID == "" || remote.Replica == "" {
-			return agreed, refusedf("the other side does not say who it is")
+			return agreed, refusedf("the other side did not identify itself")
 		}
 	}
 	if remote.GroupID == local.GroupID || remote.Replica == local.Replica {

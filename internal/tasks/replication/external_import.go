@@ -143,7 +143,7 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 		return h, nil, refusedf("%v", err)
 	}
 	if h.To.Own <= 0 {
-		return h, nil, refusedf("a batch does not say where it ends")
+		return h, nil, refusedf("a batch has no end position")
 	}
 	for i := range decoded {
 		item, ok, err := bundle.Validate(decoded[i], allowed.PreventDeletions)
@@ -303,7 +303,7 @@ func (im *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a b
 		select {
 		case next := <-im.chunks:
 			if remaining -= int64(len(next.body)); remaining < 0 {
-				return 0, nil, refusedf("the content of an attachment is longer than it was said to be")
+				return 0, nil, refusedf("the content of an attachment is longer than declared")
 			}
 			return next.kind, next.body, nil
 		case <-ctx.Done():

@@ -199,7 +199,7 @@ func (x *exchange) readLoop(ctx context.Context) error {
 		case kind == ackKind && x.outFlow != nil:
 			var a externalAck
 			if json.Unmarshal(body, &a) != nil {
-				return refusedf("an answer cannot be read")
+				return refusedf("an acknowledgment cannot be read")
 			}
 			if a.GroupMark != "" {
 				x.recordGroupMark(a.GroupMark)
@@ -210,7 +210,7 @@ func (x *exchange) readLoop(ctx context.Context) error {
 			select {
 			case x.requests <- message{kind, bytes.Clone(body)}:
 			default:
-				return refusedf("more than %d batches were sent without an answer", inFlightMax)
+				return refusedf("more than %d batches were sent without an acknowledgment", inFlightMax)
 			}
 		case (kind == chunkKind || kind == contentEndKind || kind == contentMissingKind) && x.pendingContents.Load() > 0:
 			if kind != chunkKind {

@@ -146,12 +146,12 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 			item bundle.Item
 		}{
 			{"outside the allowed paths", newDocumentItem(t, "secret/1", mockVector, "")},
-			{"no change vector that may come", newDocumentItem(t, "mine/1", "A:999-"+replicaID(77), `{}`)},
-			{"no change vector that may come", newDocumentItem(t, "mine/1", mockVector+", RCVD:999-"+replicaID(hub.idBase), `{}`)},
-			{"no database reaches", newDocumentItem(t, "mine/1", fmt.Sprintf("FRGN:%d-%s", int64(1)<<62, replicaID(77)), `{}`)},
+			{"not valid for external replication", newDocumentItem(t, "mine/1", "A:999-"+replicaID(77), `{}`)},
+			{"not valid for external replication", newDocumentItem(t, "mine/1", mockVector+", RCVD:999-"+replicaID(hub.idBase), `{}`)},
+			{"etag that is out of range", newDocumentItem(t, "mine/1", fmt.Sprintf("FRGN:%d-%s", int64(1)<<62, replicaID(77)), `{}`)},
 			{"too many replicas", newDocumentItem(t, "mine/1", oversizedVector.String(), `{}`)},
 			{"out of range", farFuture},
-			{"does not leave a cluster", bundle.Item{Kind: bundle.Receipts, ID: "mine/1", ChangeVector: mockVector}},
+			{"not replicated between clusters", bundle.Item{Kind: bundle.Receipts, ID: "mine/1", ChangeVector: mockVector}},
 		} {
 			wantRefusal(t, dialMockPeer(t, hub, session).send(newDocumentItem(t, "mine/0", mockVector, `{}`), tt.item), tt.want)
 		}

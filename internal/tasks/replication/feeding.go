@@ -95,7 +95,7 @@ func (s *session) sendOffer(ctx context.Context) error {
 		}
 	}
 	if len(s.offerResponse) != len(etags) {
-		return bundle.InvalidItem("an answer about other documents")
+		return bundle.InvalidItem("the response does not match the offered documents")
 	}
 	for i, has := range s.offerResponse {
 		if has != 0 {
@@ -147,7 +147,7 @@ func (r *reader) isPresent(etag int64) bool {
 func (r *receiver) handleOffer(message []byte) (a ack, err error) {
 	var o offer
 	if json.Unmarshal(message, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
-		return a, bundle.InvalidItem("an offer that cannot be read")
+		return a, bundle.InvalidItem("the offer cannot be read")
 	}
 	a.Has = make([]byte, len(o.IDs))
 	return a, r.set.opts.DB.View(func(tx *storage.ReadTx) error {

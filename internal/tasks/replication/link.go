@@ -257,7 +257,7 @@ func (s *session) readLoop() error {
 		case kind == refuseKind:
 			return errors.New(string(body))
 		case kind != ackKind:
-			return bundle.InvalidItem("an answer of another kind")
+			return bundle.InvalidItem("unexpected response kind")
 		}
 		var a ack
 		if err := json.Unmarshal(body, &a); err != nil {
@@ -448,7 +448,7 @@ func decodeResponse(gotKind byte, text []byte, err error, wantKind byte, respons
 	case gotKind == refuseKind:
 		return errors.New(string(text))
 	case gotKind != wantKind:
-		return bundle.InvalidItem("an answer of another kind")
+		return bundle.InvalidItem("unexpected response kind")
 	}
 	return json.Unmarshal(text, response)
 }

@@ -128,7 +128,7 @@ func (r *receiver) awaitTurn(conn *sealedConn) error {
 			return err
 		}
 		if request = (turnRequest{}); kind != standbyKind || json.Unmarshal(text, &request) != nil {
-			return bundle.InvalidItem("a message of another kind")
+			return bundle.InvalidItem("unexpected message kind")
 		}
 	}
 	return nil

@@ -118,7 +118,7 @@ func appendBatch(dst []byte, b *batch) []byte {
 func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 	n, used := binary.Uvarint(src)
 	if used <= 0 || n > uint64(len(src)-used) {
-		return h, nil, bundle.InvalidItem("a batch without its header")
+		return h, nil, bundle.InvalidItem("a batch has no header")
 	}
 	if err := json.Unmarshal(src[used:used+int(n)], &h); err != nil {
 		return h, nil, bundle.InvalidItem("the header of a batch: %v", err)
@@ -126,7 +126,7 @@ func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 	src = src[used+int(n):]
 	for len(src) > 0 {
 		if len(items) == transactionItemsMax {
-			return h, nil, bundle.InvalidItem("a batch with too many changes")
+			return h, nil, bundle.InvalidItem("a batch has too many changes")
 		}
 		var item bundle.Item
 		if item, src, err = bundle.DecodeItem(src); err != nil {
@@ -135,7 +135,7 @@ func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 		items = append(items, item)
 	}
 	if len(items) != h.Items {
-		return h, nil, bundle.InvalidItem("a batch with another number of changes than it says")
+		return h, nil, bundle.InvalidItem("the number of changes in a batch does not match its header")
 	}
 	return h, items, nil
 }

@@ -26,7 +26,7 @@ func ReadOpenRequest(conn *transport.Conn) (req OpenRequest, err error) {
 		return req, err
 	}
 	if kind != openKind {
-		return req, bundle.InvalidItem("it does not begin as it should")
+		return req, bundle.InvalidItem("the session does not start with a valid request")
 	}
 	return req, json.Unmarshal(text, &req)
 }
@@ -78,7 +78,7 @@ func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) er
 		case offerKind:
 			response, err = r.handleOffer(body)
 		default:
-			err = bundle.InvalidItem("a message of another kind")
+			err = bundle.InvalidItem("unexpected message kind")
 		}
 		if err == nil {
 			err = sendJSON(conn, ackKind, response)
@@ -302,7 +302,7 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 		return req, err
 	}
 	if kind != openKind {
-		return req, bundle.InvalidItem("it does not begin as it should")
+		return req, bundle.InvalidItem("the session does not start with a valid request")
 	}
 	return req, json.Unmarshal(text, &req)
 }
@@ -314,7 +314,7 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) error {
 	h, ok := s.decodeHash(req.Hash)
 	if !ok {
-		return bundle.InvalidItem("no hash, or one that was sealed with another key")
+		return bundle.InvalidItem("the hash is invalid, or was encrypted with another key")
 	}
 	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()

@@ -40,7 +40,7 @@ var errKeyMismatch = errors.New("the replicas of this encrypted database have di
 
 // errRedacted replaces the errors of an encrypted database, because refusals are sent in plaintext
 // and must not reveal details.
-var errRedacted = errors.New("the other node cannot go on: see its log")
+var errRedacted = errors.New("the other node cannot continue: see its log")
 
 // newSealedConn returns a sealedConn for one side of a session.
 func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, requestNonce string) *sealedConn {

@@ -120,7 +120,7 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, req ContentRequest) error {
 	hash, ok := s.decodeHash(req.Hash)
 	if !ok {
-		return bundle.InvalidItem("no hash, or one that was sealed with another key")
+		return bundle.InvalidItem("the hash is invalid, or was encrypted with another key")
 	}
 	var stored bool
 	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {

@@ -259,7 +259,7 @@ func adjustErrorPosition(err error) error {
 func runScript(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, resolved bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {
-		return nil, false, errors.New("this database was opened without an engine for scripts")
+		return nil, false, errors.New("this database was opened without a script engine")
 	}
 	program, err := compile(engine, text)
 	if err != nil {

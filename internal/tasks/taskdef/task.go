@@ -36,7 +36,7 @@ type Task struct {
 func Parse(kind string, text []byte) (Task, error) {
 	kindInfo, ok := state.FindOngoingKind(kind)
 	if !ok {
-		return Task{}, &state.InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is no kind of ongoing task", kind)}
+		return Task{}, &state.InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is not a kind of ongoing task", kind)}
 	}
 	props, err := ParseProperties(text)
 	if err != nil {

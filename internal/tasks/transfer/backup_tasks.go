@@ -43,7 +43,7 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 // conflicts with an existing one is skipped with a note.
 func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
-		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
+		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record must be an array"}
 	}
 	for item := range list.Items() {
 		name, err := imp.putBackupTask(ctx, item)

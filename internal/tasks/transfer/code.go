@@ -16,13 +16,13 @@ import (
 // on this server are skipped with a note.
 func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
 	if object.Kind() != jsondoc.Object {
-		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}
+		return &dump.ShapeError{Msg: string(kind) + " of the database record must be an object"}
 	}
 	put := map[string]state.Code{}
 	for name, value := range object.Fields() {
 		code := stringField(value, "Code")
 		if err := imp.checkCode(ctx, kind, name, code); err != nil {
-			note("left out: %v", err)
+			note("skipped: %v", err)
 			continue
 		}
 		put[name] = state.Code{Name: name, Code: code}

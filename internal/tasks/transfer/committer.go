@@ -262,6 +262,6 @@ func (c *committer) noteConflictSkip(e *entry, skipped bool) {
 	if skipped {
 		c.tally.counts[e.kind].WrittenCount--
 		c.tally.counts[e.kind].SkippedCount++
-		c.tally.note("%s of %q were left out, as the document is in conflict here", e.kind, e.id)
+		c.tally.note("%s of %q were skipped, as the document is in conflict here", e.kind, e.id)
 	}
 }

@@ -105,7 +105,7 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 		}
 		c.localHashes[fileHash] = content.Hash
 	} else if content.Hash.String() != c.hash {
-		return &dump.ChunkError{Hash: c.hash, Msg: "the content has another hash, " + content.Hash.String()}
+		return &dump.ChunkError{Hash: c.hash, Msg: "the content has a different hash, " + content.Hash.String()}
 	}
 	c.pending = append(c.pending, &content)
 	return imp.countPendingAndFlushIfFull(ctx, &content)

@@ -216,7 +216,7 @@ func (imp *importer) resume(ctx context.Context) error {
 // does not know.
 func (imp *importer) noteUnknown() {
 	for _, u := range imp.file.Report().Unknown {
-		imp.batch.note("the file has a member %q (%s), which this version does not know", u.Name, u.At)
+		imp.batch.note("the file has a property %q (%s), which this version does not know", u.Name, u.At)
 	}
 	for _, name := range imp.options.Unknown {
 		imp.batch.note("the option %q is unknown to this version", name)

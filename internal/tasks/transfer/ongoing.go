@@ -57,7 +57,7 @@ func (imp *importer) importOngoing(
 	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any),
 ) error {
 	if list.Kind() != jsondoc.Array {
-		return &dump.ShapeError{Msg: kind.RecordProperty + " of the database record are no array"}
+		return &dump.ShapeError{Msg: kind.RecordProperty + " of the database record must be an array"}
 	}
 	for item := range list.Items() {
 		t, err := imp.putOngoing(ctx, kind, item)

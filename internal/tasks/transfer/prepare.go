@@ -154,7 +154,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	imp.findings.addPreview(e.id, cmd.In.Put.Data)
 	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipAttachments && imp.file.Format() == dump.Dump {
 		if cmd.In.Attachments, err = attachment.ParseList(list.Raw()); err != nil {
-			return &dump.ShapeError{Msg: "@attachments is no list of attachments"}
+			return &dump.ShapeError{Msg: "@attachments is not a list of attachments"}
 		}
 		imp.contents.translateHashes(cmd.In.Attachments)
 	}
@@ -209,7 +209,7 @@ func (imp *importer) prepareConflictVersion(ctx context.Context, item jsondoc.Va
 func parseConflictVersionDoc(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
-		return nil, &dump.ShapeError{Msg: "a version of a document in conflict has Id, a string, and Doc, an object or null"}
+		return nil, &dump.ShapeError{Msg: "a conflicting version needs Id (a string) and Doc (an object or null)"}
 	}
 	if doc.IsNull() {
 		return nil, nil
@@ -221,7 +221,7 @@ func prepareCounters(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
 	values, _ := item.Field("Counters")
 	if e.id == "" || values.Kind() != jsondoc.Object {
-		return &dump.ShapeError{Msg: "counters have Id, a string, and Counters, an object"}
+		return &dump.ShapeError{Msg: "counters need Id (a string) and Counters (an object)"}
 	}
 	cmd := &database.RestoreCounters{ID: e.id, Ops: make([]counter.Op, 0, values.Len())}
 	for name, v := range values.Fields() {
@@ -240,12 +240,12 @@ func prepareSeries(item jsondoc.Value, e *entry) error {
 	entries, _ := item.Field("Entries")
 	cmd := &database.RestoreSeries{ID: e.id, Name: stringField(item, "Name"), Entries: make([]timeseries.Entry, 0, entries.Len())}
 	if cmd.ID == "" || entries.Kind() != jsondoc.Array {
-		return &dump.ShapeError{Msg: "a time series has Id and Name, strings, and Entries, an array"}
+		return &dump.ShapeError{Msg: "a time series needs Id and Name (strings) and Entries (an array)"}
 	}
 	for v := range entries.Items() {
 		entry, ok := decodeSeriesEntry(v)
 		if !ok {
-			return &dump.ShapeError{Msg: "an entry of a time series is no array of a time in milliseconds, a tag and numbers"}
+			return &dump.ShapeError{Msg: "an entry of a time series must be an array of a time in milliseconds, a tag and numbers"}
 		}
 		cmd.Entries = append(cmd.Entries, entry)
 	}
@@ -263,7 +263,7 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 		ID: e.id, Name: stringField(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)},
 	}
 	if e.id == "" || cmd.Name == "" || !fromOK || !toOK {
-		return &dump.ShapeError{Msg: "a deleted range of a time series has Id and Name, strings, and From and To, times in milliseconds"}
+		return &dump.ShapeError{Msg: "a deleted time series range needs Id and Name (strings), and From and To (times in milliseconds)"}
 	}
 	e.command = cmd
 	return nil
@@ -295,7 +295,7 @@ func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e 
 	value, _ := item.Field("Value")
 	last, ok := value.Int64()
 	if e.id == "" || !ok {
-		return &dump.ShapeError{Msg: "an identity has Key, a string, and Value, an integer"}
+		return &dump.ShapeError{Msg: "an identity needs Key (a string) and Value (an integer)"}
 	}
 	if !strings.HasSuffix(e.id, "|") {
 		e.id += "|"
@@ -313,7 +313,7 @@ func (imp *importer) prepareCompareExchange(item jsondoc.Value, e *entry) error 
 	value, _ := item.Field("Value")
 	object, ok := value.Field("Object")
 	if e.id == "" || !ok {
-		return &dump.ShapeError{Msg: "a compare-exchange value has Key, a string, and Value, an object with Object"}
+		return &dump.ShapeError{Msg: "a compare-exchange value needs Key (a string) and Value (an object with Object)"}
 	}
 	if values.IsGuardKey(e.id) {
 		e.guardID = e.id[len(values.GuardPrefix):]

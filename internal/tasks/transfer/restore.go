@@ -104,7 +104,7 @@ func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	}
 	if r.Keep == nil && (stats.Documents != h.Documents || stats.Revisions != h.Revisions || stats.Versions != h.Versions) {
 		return fault.Errorf(fault.Corrupt,
-			"it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
+			"it should restore %d documents, %d revisions and %d conflicting versions, but restored %d, %d and %d",
 			h.Documents, h.Revisions, h.Versions, stats.Documents, stats.Revisions, stats.Versions)
 	}
 	known, err := changevector.Parse(h.Known)
@@ -236,7 +236,7 @@ func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	text, _ := item.Field("Kept")
 	kept, ok := parseFingerprints(text.Str())
 	if e.id = id; !ok || text.Kind() != jsondoc.String {
-		return &dump.ShapeError{Msg: "the revisions that a document keeps have Id, a string, and Kept, base64 of 8 bytes for each"}
+		return &dump.ShapeError{Msg: "a list of kept revisions needs Id (a string) and Kept (base64, 8 bytes per revision)"}
 	}
 	e.command = &verbatimCommand{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
 		return store.KeepRevisions(tx, id, func(vector []byte) bool { return kept[computeFingerprint(vector)] })

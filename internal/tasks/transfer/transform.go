@@ -35,7 +35,7 @@ func newTransform(db *database.DB, source string, stepsMax int) (*transform, err
 	return t, err
 }
 
-var errNoScripts = errors.New("this database was opened without an engine for scripts")
+var errNoScripts = errors.New("this database was opened without a script engine")
 
 // run returns the transformed document, or nil if the script skips it.
 func (t *transform) run(ctx context.Context, id string, doc jsondoc.Doc) (jsondoc.Doc, error) {

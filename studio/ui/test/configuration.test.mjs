@@ -105,7 +105,7 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("listitem").getByText("creme", { exact: true }).waitFor();
     await page.getByLabel("Name").fill("Folded");
     await setEditorText(page, "Code", analyzerDefinition("Lowercase"));
-    await page.getByRole("alert").getByText('There is no filter "Lowercase"').waitFor();
+    await page.getByRole("alert").getByText('Unknown filter "Lowercase"').waitFor();
     await assertAccessibleInBothThemes(page);
     await setEditorText(page, "Code", analyzerDefinition("LowerCase", "AsciiFolding"));
     await page.getByLabel("Text to analyze").fill("<b>Ü</b> Ö");

@@ -67,7 +67,7 @@ type apiKey struct {
 }
 
 func (k *apiKey) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&k.Name, "name", "", "name that tells the key from others of its account")
+	cmd.Flags().StringVar(&k.Name, "name", "", "name that distinguishes the key from the other keys of its account")
 	cmd.Flags().StringVar(&k.SecurityClearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
 	cmd.Flags().StringToStringVar(&k.Permissions, "access", nil,
 		"`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")

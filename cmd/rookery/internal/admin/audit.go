@@ -41,7 +41,7 @@ func newAuditCommand() *cobra.Command {
 		Long: `Check that no entry was changed or removed. Exits with 1 if one was.
 
 A node checks its log against the anchor that the cluster keeps for it. To check a directory against that anchor, name any
-node with --cluster. Without an anchor, cut ends and a completely rewritten log cannot be found.`,
+node with --cluster. Without an anchor, a truncated or completely rewritten log cannot be detected.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			report, err := verifyAudit(cmd.Context(), args[0], clusterURL, node)
 			if err != nil {
@@ -191,7 +191,7 @@ func printAuditReport(out io.Writer, r audit.Report) error {
 	case len(r.Problems) > 0:
 		return &cli.ProblemsError{Count: len(r.Problems)}
 	case r.Anchored == 0:
-		fmt.Fprintf(out, "chain intact, entries: %d; without an anchor, cut ends and a rewritten log cannot be found\n", r.Entries)
+		fmt.Fprintf(out, "chain intact, entries: %d; without an anchor, a truncated or rewritten log cannot be detected\n", r.Entries)
 	default:
 		fmt.Fprintf(out, "chain intact, entries: %d, anchored up to entry %d\n", r.Entries, r.Anchored)
 	}

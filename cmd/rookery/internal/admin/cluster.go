@@ -98,7 +98,7 @@ func newMembershipCommand(verb, short, method, path, pastVerb string) *cobra.Com
 // withForceFlag adds --force to a membership command. Without the flag, the server refuses a change
 // after which the responding nodes would not be a majority.
 func withForceFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond are no majority afterwards")
+	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond would not be a majority afterwards")
 	return cmd
 }
 
@@ -123,7 +123,7 @@ func changeMembership(cmd *cobra.Command, method, address, pastVerb string) erro
 		Warnings         []string
 	}
 	if err := json.Unmarshal(text, &result); err != nil {
-		return fmt.Errorf("read the answer of %s: %w", address, err)
+		return fmt.Errorf("read the response of %s: %w", address, err)
 	}
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "node %s %s\n", result.NodeTag, pastVerb)

@@ -42,7 +42,7 @@ func (k codeKind) noun() string { return strings.ToLower(string(k)) }
 // file that the subcommand "put" reads.
 func (k codeKind) command(short, fileHelp string) *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short},
-		"Without DATABASE, the commands are about those that all databases share.")
+		"Without DATABASE, the commands manage the server-wide ones, which all databases share.")
 	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, target cli.Remote, _ []string) error {
 			entries, err := k.list(cmd, target)

@@ -115,7 +115,7 @@ func newMapReduceCommand() *cobra.Command {
 func newIndexTestCommand() *cobra.Command {
 	var count uint16
 	cmd := cli.DatabaseCommand("test URL/DATABASE FILE",
-		"Print what a definition makes of some documents, without saving it", cli.NonEmptyArgs(2, 2),
+		"Test a definition on some documents, without saving it", cli.NonEmptyArgs(2, 2),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[0])
 			if err != nil {

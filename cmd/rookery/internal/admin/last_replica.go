@@ -74,7 +74,7 @@ func (placement *replicaPlacement) describeRemoval(tag string, lastProvenBackup 
 // calls that the last complete replica, because promotables and rehabs may lack documents.
 func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 	allowedLosses := cmd.Flags().StringArray("lose", nil,
-		"go on even though the node has the last complete replica of this `database`; can be repeated")
+		"continue even though the node has the last complete replica of this `database`; can be repeated")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		server := strings.TrimRight(args[0], "/")
 		var placement replicaPlacement

@@ -25,7 +25,7 @@ func newNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Show the load of a node; drain, resume and replace it",
-		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL is that of any running node of the cluster.",
+		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL can be the URL of any running node of the cluster.",
 		Example: `  rookery node stats http://127.0.0.1:8080
   rookery node memory http://127.0.0.1:8080
   rookery node drain http://127.0.0.1:8080 B
@@ -55,7 +55,7 @@ func newNodeCommand() *cobra.Command {
 				"removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
 		},
 	}
-	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")
+	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from the old node's")
 	cmd.AddCommand(
 		cli.Requires(access.Operate, "GET /admin/stats",
 			newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats")),

@@ -46,7 +46,7 @@ run "rookery salvage" on these files and import the result into a new database.`
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it; without this flag, nothing is changed")
+	cmd.Flags().BoolVar(&yes, "yes", false, "perform the recovery; without this flag, nothing is changed")
 	return cli.UsesFiles(cmd)
 }
 
@@ -57,12 +57,12 @@ func printRecovery(out io.Writer, plan cluster.RecoveryPlan, applied bool) {
 	for i, n := range plan.LostNodes {
 		lost[i] = strings.TrimSpace(n.Tag + " " + n.URL)
 	}
-	fmt.Fprintf(out, "node %s, last decision: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
-	fmt.Fprintf(out, "decisions at the end of the log that may never have been confirmed: %d (they are kept)\n", plan.UnconfirmedEntries)
+	fmt.Fprintf(out, "node %s, last log entry: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
+	fmt.Fprintf(out, "entries at the end of the log that may never have been committed: %d (they are kept)\n", plan.UnconfirmedEntries)
 	fmt.Fprintf(out, "nodes that leave the cluster: %s\n", strings.Join(lost, ", "))
 	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(plan.LostDatabases))
 	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(plan.IncompleteDatabases))
-	fmt.Fprintf(out, "decisions after index %d are lost, if there were any\n", plan.Index)
+	fmt.Fprintf(out, "log entries after index %d are lost, if there were any\n", plan.Index)
 	if applied {
 		fmt.Fprintf(out, "node %s is now the only node of the cluster: start its server\n", plan.Node.Tag)
 		return

@@ -97,7 +97,7 @@ func ParseChoice(word string, choices ...[2]string) (string, error) {
 			return c[1], nil
 		}
 	}
-	return "", Usagef("%q is none of %s", word, strings.Join(words, ", "))
+	return "", Usagef("%q is not one of %s", word, strings.Join(words, ", "))
 }
 
 // NonEmptyArgs is like cobra.RangeArgs, but also rejects empty arguments, because some routes treat

@@ -85,7 +85,7 @@ func (r Remote) Upload(
 		return nil
 	}
 	if err := json.NewDecoder(resp.Body).Decode(result); err != nil {
-		return fmt.Errorf("the response of %s is not that of a Rookery server, or ended early: %w", resp.Request.URL.Host, err)
+		return fmt.Errorf("the response of %s is truncated, or does not come from a Rookery server: %w", resp.Request.URL.Host, err)
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func explainArgCount(cmd *cobra.Command, args []string, err error) string {
 	case cmd.HasAvailableSubCommands() && !fileExists(args[0]):
 		return unknownCommandMessage(cmd, args[0])
 	case URLArgument(cmd) == "URL/DATABASE":
-		return "too many arguments: the database is part of the URL, and a text with spaces needs quotes"
+		return "too many arguments: the database is part of the URL, and an argument with spaces needs quotes"
 	}
 	return "too many arguments"
 }

@@ -139,7 +139,7 @@ func newIdentityCommand() *cobra.Command {
   rookery identity list http://127.0.0.1:8080/Northwind`,
 	}
 	set := cli.DatabaseCommand("set URL/DATABASE NAME VALUE", "Set the latest value of an identity", cli.NonEmptyArgs(3, 3), setIdentity)
-	set.Flags().Bool("force", false, "also set a lower value, so that numbers are given out again")
+	set.Flags().Bool("force", false, "also set a lower value, so that numbers are issued again")
 	cmd.AddCommand(
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/seed", set),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/identities",

@@ -103,7 +103,7 @@ func newAttachmentPutCommand() *cobra.Command {
 			err := db.Upload(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream", &saved)
 			return cli.PrintIfOK(cmd, err, "Attachment %q saved (%s).", name, cli.FormatSize(saved.Size))
 		})
-	cmd.Flags().StringVar(&name, "name", "", "name of the attachment (default: that of FILE); required for standard input, \"-\"")
+	cmd.Flags().StringVar(&name, "name", "", "name of the attachment (default: the name of FILE); required for standard input, \"-\"")
 	cmd.Flags().StringVar(&contentType, "content-type", "", "content type (default: by the extension of the name)")
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/attachments", cmd)
 }

@@ -51,7 +51,7 @@ var importParameters = []struct {
 	{name: "header", usage: `number of the CSV line with the column names, or "none" (default: detected)`},
 	{name: "decimal", usage: `decimal separator of formatted numbers in CSV, "." or ",", e.g. "," for 1.234,50`},
 	{name: "dateOrder", usage: "order of day and month in CSV dates such as 01/02/2024: dmy or mdy"},
-	{name: "null", usage: "CSV cell that stands for null, e.g. NULL"},
+	{name: "null", usage: "CSV cell that represents null, e.g. NULL"},
 	{
 		name: "column", usage: "type of a CSV column, as `HEADER=TYPE`: text, number, boolean, date, json, array, mixed or skip; can be repeated",
 		repeated: true,

@@ -47,7 +47,7 @@ func printImportReport(w io.Writer, file importFile, r *importReport) {
 // no values in the column.
 func retypedReason(c dump.Column) string {
 	if c.Misfits == 0 {
-		return "the rows after the first ones say so"
+		return "later rows require it"
 	}
 	return fmt.Sprintf("cells after the first rows do not fit the type %s (%d)", c.Type, c.Misfits)
 }

@@ -98,7 +98,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	var joinSettings []string // settings with which a secured node joins by itself
 	base, err := url.Parse(address)
 	if err != nil {
-		return cli.Usagef("%q is no URL", address)
+		return cli.Usagef("%q is not a URL", address)
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
@@ -184,7 +184,7 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 			return err
 		}
 	}
-	fmt.Fprintf(d.out, "%d nodes hold the database %s together, after %.1f s:\n\n", n, demoDatabase, time.Since(startTime).Seconds())
+	fmt.Fprintf(d.out, "%d nodes now hold the database %s, after %.1f s:\n\n", n, demoDatabase, time.Since(startTime).Seconds())
 	for _, node := range d.nodes {
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
 	}

@@ -33,7 +33,7 @@ const (
 const consoleHelp = `Commands:
   kill B        stop node B at once, without telling the others
   pause B       freeze node B: its connections stay open, and nothing comes back
-  resume        let paused nodes go on; "resume B" for one of them
+  resume        resume all paused nodes; "resume B" for one of them
   cut A         cut node A off from the other nodes; clients still reach it
   cut A B       cut the link between A and B
   cut A > B     lose what A sends to B; "cut A >" what it sends to any node, "cut > A" what it is sent
@@ -250,7 +250,7 @@ func (d *clusterDemo) resume(nodes ...*demoNode) error {
 // each rejected batch. The client's own small writes would take minutes to reach that point.
 func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	if paused, diskStalled, _ := node.faults.active(); paused || diskStalled {
-		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
+		return fmt.Errorf("node %s accepts no writes that could fill its disk: heal it first", node.tag)
 	}
 	node.faults.fillDisk()
 	for size := fillerBatchBytesMax; size >= fillerBatchBytesMin && node.fillerDocs < fillerDocumentsMax; {

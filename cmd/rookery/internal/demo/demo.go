@@ -188,7 +188,7 @@ func printQueryResult(out io.Writer, query string, response []byte) error {
 		DurationInMs int
 	}
 	if err := json.Unmarshal(response, &result); err != nil {
-		return fmt.Errorf("read answer to %q: %w", query, err)
+		return fmt.Errorf("read the response to %q: %w", query, err)
 	}
 	fmt.Fprintf(out, "> %s\n  %d of %d results, %d ms\n", query, len(result.Results), result.TotalResults, result.DurationInMs)
 	for _, row := range result.Results {

@@ -139,7 +139,7 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	view, stats := d.viewLocked(), d.client.snapshot()
-	leader := "no node leads, so databases cannot be created or changed"
+	leader := "there is no leader, so databases cannot be created or changed"
 	if recovered = view.leader != ""; recovered {
 		leader = "node " + view.leader + " leads"
 	}

@@ -113,10 +113,10 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 					t.Errorf("damage in %s: got %v, want a problem with %q\n%s", tree, err, want, &out)
 				}
 			}
-			wantProblem(indexPath, "inverted/terms", "", nil, "is not found by")
-			wantProblem(indexPath, "inverted/ids", "", nil, "is not among those of its document")
-			wantProblem(indexPath, "reduce-documents", "", nil, "of other documents")
-			wantProblem(indexPath, "reduce-keys", "", nil, "its key does not lead to it")
+			wantProblem(indexPath, "inverted/terms", "", nil, "is missing from the postings")
+			wantProblem(indexPath, "inverted/ids", "", nil, "is missing from the row list of its document")
+			wantProblem(indexPath, "reduce-documents", "", nil, "contributing documents")
+			wantProblem(indexPath, "reduce-keys", "", nil, "its key does not map to it")
 			wantProblem(indexPath, "referrers", "", nil, `the reference from "orders/0" to "users/1" is missing`)
 			wantProblem(indexPath, "links", "", nil, "3 entries for 2 references")
 			wantProblem(indexPath, "index", "progress", []byte{0xff}, "progress")

@@ -39,7 +39,7 @@ The command reads the files page by page and writes everything it can verify to 
   report.json                    what was found, what is damaged, and what is lost
 
 Import the dumps with "rookery import". DATA_DIR is a database directory or a single data file; headers and journals may be
-missing. For a whole server data directory, each database gets its own directory in OUT, and the command goes on when one of them
+missing. For a whole server data directory, each database gets its own directory in OUT, and the command continues when one of them
 can't be salvaged. OUT needs free space for twice the recovered data. Indexes, settings and cluster data are not recovered.
 
 OUT is not encrypted. For an encrypted database, pass its key with --key-file; "rookery key print" prints it as long as

@@ -44,7 +44,7 @@ func newBackupCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backup/database", run),
 		newServerWideCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backups/drill",
-			newScheduleActionCommand("drill", "Restore the newest backup aside, and compare it with the database", runDrill)),
+			newScheduleActionCommand("drill", "Test-restore the newest backup, and compare it with the database", runDrill)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backups/verify",
 			newScheduleActionCommand("verify", "Read all files of a schedule, and compare them with their hashes", runVerify)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",

@@ -21,7 +21,7 @@ func (f *backupFlags) register(cmd *cobra.Command) {
 	f.targetFlags.register(cmd)
 	cmd.Flags().BoolVar(&f.logical, "logical", false, "write an export file, which any version reads, instead of a snapshot")
 	cmd.Flags().BoolVar(&f.noDrill, "no-drill", false, "skip the restore drill after a full backup")
-	cmd.Flags().Float64Var(&f.rateMBPerSec, "max-rate", 0, "upload at most so many `megabytes` per second")
+	cmd.Flags().Float64Var(&f.rateMBPerSec, "max-rate", 0, "upload at most this many `megabytes` per second")
 }
 
 // backupDefinition returns the request body for a backup to the targets at locations. The API has

@@ -139,5 +139,5 @@ func testConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) 
 	if err := cli.PrintIfOK(cmd, nil, "%s", strings.Join(lines, "\n")); err != nil || len(report.Missing) == 0 {
 		return err
 	}
-	return errors.New("the target answers, but lacks something that tasks need")
+	return errors.New("the target responds, but lacks something that tasks need")
 }

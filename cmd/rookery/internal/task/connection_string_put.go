@@ -64,14 +64,14 @@ func connectionSystems() []connectionSystem {
 		sqlSystem("mysql", "MySQL or MariaDB", "MySqlConnector.MySqlConnectorFactory", "User ID"),
 		sqlSystem("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
 		{
-			"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between",
+			"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node, separated by commas",
 			[]string{"target-key-file", "target-cert", "target-ca"},
 			(*connectionFlags).buildRookery,
 		},
-		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(loginFlags, "option"), (*connectionFlags).buildKafka},
+		{"kafka", "a Kafka cluster: `HOST:PORT`, or several, separated by commas", append(loginFlags, "option"), (*connectionFlags).buildKafka},
 		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", loginFlags, (*connectionFlags).buildRabbitMQ},
 		{
-			"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several with commas between",
+			"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several, separated by commas",
 			append(loginFlags, "target-key-file"), (*connectionFlags).buildElasticsearch,
 		},
 		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).buildParquet},
@@ -125,7 +125,7 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	for _, other := range systems {
 		for _, flag := range other.allowedFlags {
 			if cmd.Flags().Changed(flag) && !slices.Contains(system.allowedFlags, flag) {
-				return c, cli.Usagef("--%s does not go with --%s", flag, system.flag)
+				return c, cli.Usagef("--%s cannot be combined with --%s", flag, system.flag)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func TestConnectionString_CommandsManageLifecycleAndHidePasswords(t *testing.T) 
 	wantOutput("hunter/2", "saved: amqps://mq.example.com/v", "put", "dw", "--rabbitmq", "amqps://u@mq.example.com/v", "--password-file", "-")
 	wantOutput("", "add --type", "show", "dw")
 	wantOutput("", "amqps://u:***@mq", "show", "dw", "--type", "queue")
-	wantOutput("", "--user does not go with --parquet", "put", "x", "--parquet", "/x", "--user", "u")
+	wantOutput("", "--user cannot be combined with --parquet", "put", "x", "--parquet", "/x", "--user", "u")
 	wantOutput("", "give one of", "put", "x")
 
 	wantOutput("", "saved", "put", "self", "--rookery", address)

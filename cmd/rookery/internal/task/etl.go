@@ -187,7 +187,7 @@ func newETLShowCommand() *cobra.Command {
 
 func newETLStatusCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
-		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2),
+		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show the status of each transform of an ETL task", cli.NonEmptyArgs(2, 2),
 			func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				var resp struct{ Transforms []json.RawMessage }
 				if err := getETLStatus(cmd.Context(), db, args[0], &resp); err != nil {
@@ -209,7 +209,7 @@ func newETLStatusCommand() *cobra.Command {
 
 func newETLResetCommand() *cobra.Command {
 	var transform, from string
-	cmd := newETLActionCommand("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+	cmd := newETLActionCommand("reset", "Send all documents again, or continue from another point", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
 		params := cli.Params("configurationName", task.TaskName, "transformationName", transform, "from", from)
 		subject := fmt.Sprintf("ETL task %q", task.TaskName)
 		if transform != "" {

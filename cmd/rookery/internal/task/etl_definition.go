@@ -29,9 +29,9 @@ func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
 	flags.StringVar(&f.connectionString, "to", "", "`name` of the connection string")
-	flags.StringVar(&f.transform, "transform", "", "`name` of the transform, if the task has several or is to get another")
+	flags.StringVar(&f.transform, "transform", "", "`name` of the transform, if the task has several, or to add one")
 	flags.StringArrayVar(&f.collections, "collection", nil, "a `collection` to read; repeat for more, or @all_docs for all")
-	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input; without one, documents go as they are")
+	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input; without one, documents are sent unchanged")
 	flags.StringArrayVar(&f.tables, "table", nil, "a SQL table and its column for document IDs, as `TABLE:COLUMN`; repeat for more")
 	flags.StringVar(&f.schedule, "schedule", "", "`cron` expression for Parquet files, in UTC (default every hour)")
 	return cmd
@@ -143,6 +143,6 @@ func newETLPutCommand() *cobra.Command {
 				}
 				err = db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
 				return cli.PrintIfOK(cmd, err,
-					"ETL task %q changed. It goes on where it was; rookery etl reset sends all documents again.", args[0])
+					"ETL task %q changed. It continues from its position; rookery etl reset sends all documents again.", args[0])
 			})))
 }

@@ -90,7 +90,7 @@ func newETLTestCommand() *cobra.Command {
 			}
 			return err
 		})
-	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
+	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It exits with 1 if one of them fails."
 	cmd.Flags().StringArrayVar(&documentFiles, "document", nil,
 		"try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show what a delete of the documents would send")
@@ -162,7 +162,7 @@ func newETLCheckCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/check",
 		flags.register(cli.DatabaseCommand("check URL/DATABASE NAME",
-			"Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2),
+			"Check that the destination of an ETL task responds and has what the task needs", cli.NonEmptyArgs(2, 2),
 			func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				def, _, err := flags.definition(cmd, db, args[0])
 				if err != nil {
@@ -183,7 +183,7 @@ func newETLCheckCommand() *cobra.Command {
 					if !r.Reachable {
 						return fmt.Errorf("the destination is not reachable: %s", r.Error)
 					}
-					fmt.Fprintf(w, "Transform %s: %s answers. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
+					fmt.Fprintf(w, "Transform %s: %s responds. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
 					if r.Note != "" {
 						fmt.Fprintln(w, indent(r.Note, "  "))
 					}

@@ -45,7 +45,7 @@ func newQueueSinkCommand() *cobra.Command {
 		listShort:        "List the messages that a queue sink could not store",
 		listDetails:      "The formats json and ndjson also have the text of each message.",
 		retryShort:       "Run the script again for dead letters",
-		discardShort:     "Remove dead letters, and so their messages",
+		discardShort:     "Remove dead letters together with their messages",
 		retriedLabel:     "Dead letters to try again",
 	})...)
 	return cmd

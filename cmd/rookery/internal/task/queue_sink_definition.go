@@ -30,7 +30,7 @@ func (f *queueSinkFlags) register(cmd *cobra.Command) *cobra.Command {
 	flags.StringVar(&f.connectionString, "from", "", "`name` of the connection string")
 	flags.StringArrayVar(&f.queues, "queue", nil, "`name` of a queue or topic to read; repeat for more")
 	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input")
-	flags.StringVar(&f.scriptName, "script-name", "", "`name` of the script, if the sink has several or is to get another")
+	flags.StringVar(&f.scriptName, "script-name", "", "`name` of the script, if the sink has several, or to add one")
 	return cmd
 }
 
@@ -151,7 +151,7 @@ func newQueueSinkTestCommand() *cobra.Command {
 			}
 			return result.printOrFail(cmd)
 		})
-	flags.register(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
+	flags.register(cmd).Long += "\nIt exits with 1 if the message would become a dead letter."
 	cmd.Flags().StringVar(&message, "message", "", "the `text` of the message, @FILE, or - for standard input")
 	cmd.Flags().StringVar(&messageID, "id", "", "the `ID` of the message")
 	cmd.Flags().StringVar(&key, "key", "", "its `key` or routing key")

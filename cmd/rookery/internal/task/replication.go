@@ -67,7 +67,7 @@ func newReplicationAddCommand() *cobra.Command {
 				definition: map[string]any{"DelayReplicationFor": delay},
 			})
 		})
-	cmd.Long = cmd.Short + ".\nThe addresses are those by which this cluster reaches the other one. One is enough: it tells those of the other nodes."
+	cmd.Long = cmd.Short + ".\nThe addresses are those by which this cluster reaches the other one. One is enough: the other nodes are discovered through it."
 	f.register(cmd)
 	cmd.Flags().Var(&delay, "delay", "send each change only when it is this old, such as 30m or 1d")
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/external-replication", cmd)
@@ -171,7 +171,7 @@ func newReplicationDeleteCommand() *cobra.Command {
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, suffix)
 			return err
 		})
-	cmd.Long = cmd.Short + ".\nThe connection string that was created with it goes too, unless another task uses " +
-		"it. A hub takes the access of its sinks with it."
+	cmd.Long = cmd.Short + ".\nThe connection string that was created with it is deleted too, unless another task uses " +
+		"it. Deleting a hub also revokes the access of its sinks."
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
 }

@@ -49,7 +49,7 @@ type grantFlags struct {
 
 func newHubGrantCommand() *cobra.Command {
 	var f grantFlags
-	cmd := cli.DatabaseCommand("grant URL/DATABASE HUB NAME", "Let a sink in, and write the file that it needs",
+	cmd := cli.DatabaseCommand("grant URL/DATABASE HUB NAME", "Grant a sink access, and write the file that it needs",
 		cli.NonEmptyArgs(3, 3), f.grant)
 	cmd.Long = cmd.Short + `.
 The file has a new certificate with its private key, and the hub's addresses. Take it to the sink's side, run 'rookery replication sink add', and delete it.
@@ -223,7 +223,7 @@ func findHubCertificates(cmd *cobra.Command, db cli.Remote, hub, name string) (f
 
 func newHubAccessCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/pull-replication/hub/access",
-		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2),
+		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub accepts", cli.NonEmptyArgs(2, 2),
 			func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				raw, err := listHubCertificates(cmd, db, args[0])
 				if err != nil {
@@ -235,7 +235,7 @@ func newHubAccessCommand() *cobra.Command {
 
 func newHubRevokeCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks/pull-replication/hub/access",
-		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3),
+		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Revoke a sink's access, and end its connection", cli.NonEmptyArgs(3, 3),
 			func(cmd *cobra.Command, db cli.Remote, args []string) error {
 				found, err := findHubCertificates(cmd, db, args[0], args[1])
 				if err != nil {

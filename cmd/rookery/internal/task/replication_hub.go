@@ -26,7 +26,7 @@ func parseReplicationMode(word string) (string, error) {
 func newHubCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hub",
-		Short: "Let other clusters connect to a database, each with rights of its own",
+		Short: "Let other clusters connect to a database, each with its own permissions",
 		Example: `  rookery replication hub create https://localhost:8080/Northwind stores --mode both --filter
   rookery replication hub grant https://localhost:8080/Northwind stores store-7 --hub-to-sink 'products/*' --sink-to-hub 'orders/7-*'
   rookery database create https://localhost:8080/Store
@@ -75,7 +75,7 @@ func newHubCreateCommand() *cobra.Command {
 		}
 		outcome, nextStep := "created", " Connect a sink with 'rookery replication sink add'."
 		if usesHTTPS(db) {
-			nextStep = " Let a sink in with 'rookery replication hub grant'."
+			nextStep = " Grant a sink access with 'rookery replication hub grant'."
 		}
 		if id != 0 {
 			outcome, nextStep = "replaced", ""

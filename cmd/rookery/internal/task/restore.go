@@ -38,7 +38,7 @@ The new one starts with its tasks paused. With --id or --collection, documents c
   rookery restore http://127.0.0.1:8080/Northwind /backups --id orders/1-A`
 	f.register(cmd)
 	flagSet := cmd.Flags()
-	flagSet.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
+	flagSet.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or this long ago, such as 90m")
 	flagSet.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
 	flagSet.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
 	flagSet.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
@@ -160,7 +160,7 @@ func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body 
 // newResumeRestoredCommand returns "task resume-restored". A restored database starts with its
 // tasks paused, and this command resumes them.
 func newResumeRestoredCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1),
+	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all tasks that a restore has paused", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 			var result struct{ Resumed []string }
 			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {

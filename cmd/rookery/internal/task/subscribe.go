@@ -72,7 +72,7 @@ func NewSubscribeCommand() *cobra.Command {
 	flags.BoolVar(&s.options.CloseWhenNoDocsLeft, "until-caught-up", false, "end when no documents are left")
 	flags.StringVar((*string)(&s.options.Strategy), "strategy", string(client.OpenIfFree),
 		"if there are other workers: OpenIfFree, WaitForFree, TakeOver or Concurrent")
-	flags.IntVar(&s.options.MaxDocs, "max-docs", 0, "most documents in one batch (default: the server's)")
+	flags.IntVar(&s.options.MaxDocs, "max-docs", 0, "maximum number of documents in one batch (default: the server's)")
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions", cmd)
 }
 

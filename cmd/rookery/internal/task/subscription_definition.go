@@ -39,7 +39,7 @@ var subscriptionFlags = []struct {
 	{"webhook", "Url", "", "`URL` that the server posts the documents to; empty removes it"},
 	{"webhook-secret", "SecretName", "", "`name` of the secret that signs the requests; see rookery secret"},
 	{"webhook-previous-secret", "PreviousSecretName", "", "`name` of a secret that also signs them while you change secrets"},
-	{"webhook-max-docs", "MaxDocs", 0, "most documents in one request"},
+	{"webhook-max-docs", "MaxDocs", 0, "maximum number of documents in one request"},
 	{"webhook-timeout", "Timeout", time.Duration(0), "timeout of one request"},
 }
 

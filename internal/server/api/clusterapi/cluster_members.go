@@ -123,7 +123,7 @@ func describeLeadership(st *state.State, leadership cluster.Leadership) string {
 func (h *handler) putNode(r *web.Request) error {
 	nodeURL := r.Params.Get("url")
 	if nodeURL == "" {
-		return &web.InvalidError{What: "parameter url", Want: "the URL of the node that shall join"}
+		return &web.InvalidError{What: "parameter url", Want: "the URL of the node to add"}
 	}
 	watcher, err := r.BoolParam("watcher")
 	if err != nil {
@@ -238,7 +238,7 @@ func (h *handler) awaitRaftIndex(r *web.Request) error {
 		return err
 	}
 	if index <= 0 {
-		return &web.InvalidError{What: "parameter index", Value: r.Params.Get("index"), Want: "a RaftCommandIndex that a node has answered"}
+		return &web.InvalidError{What: "parameter index", Value: r.Params.Get("index"), Want: "a RaftCommandIndex from an earlier response"}
 	}
 	if err := h.env.WaitRaftIndex(r, uint64(index)); err != nil {
 		return err

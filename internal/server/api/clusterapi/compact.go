@@ -109,7 +109,7 @@ func (h *handler) compact(ctx context.Context, req compactionRequest, report fun
 			return nil, err
 		}
 		summary = compactionResult{
-			Message: fmt.Sprintf("database %q now takes %d bytes, before it took %d", req.database,
+			Message: fmt.Sprintf("database %q now uses %d bytes instead of %d", req.database,
 				result.BytesAfter, result.BytesBefore),
 			SizeBeforeCompactionInMb: result.BytesBefore >> 20, SizeAfterCompactionInMb: result.BytesAfter >> 20,
 			BytesBefore: result.BytesBefore, BytesAfter: result.BytesAfter,

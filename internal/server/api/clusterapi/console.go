@@ -81,7 +81,7 @@ func (h *handler) postConsole(r *web.Request) error {
 		if matched < 0 {
 			return &web.UnsupportedError{
 				What: "the statement " + web.Truncate(s.text),
-				Hint: "the console runs no code; it knows what test drivers send to form a cluster",
+				Hint: "the console runs no code; it only recognizes the scripts that test drivers send to form a cluster",
 			}
 		}
 		calls[i] = call{&consoleStatements[matched], args}
@@ -105,7 +105,7 @@ func (h *handler) postConsole(r *web.Request) error {
 // from its first start, so this only checks the requested tag.
 func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
 	if ownTag := h.server.NodeTag(); args[0] != ownTag && len(h.server.Cluster().State().Nodes) == 1 {
-		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: ownTag + ", as which it has started"}
+		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: ownTag + ", with which it was started"}
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (h *handler) consoleStepDown(r *web.Request, _ []string) error {
 // consoleStop shuts the process down in the same way as when an operator stops it.
 func (h *handler) consoleStop(*web.Request, []string) error {
 	if h.stop == nil {
-		return &web.UnsupportedError{What: "server.Dispose() on a node that is part of a program", Hint: "end the program"}
+		return &web.UnsupportedError{What: "server.Dispose() on an embedded node", Hint: "end the program"}
 	}
 	h.stop()
 	return nil

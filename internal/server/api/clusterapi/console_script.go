@@ -64,7 +64,7 @@ func nextToken(text string) (tok token, rest string, err error) {
 		value, rest, terminated := strings.Cut(text[1:], text[:1])
 		if !terminated || strings.Contains(value, `\`) {
 			return tok, "", &web.InvalidError{
-				What: "a string in the script", Value: web.Truncate(text), Want: "one that ends, without a backslash",
+				What: "a string in the script", Value: web.Truncate(text), Want: "a terminated string without backslashes",
 			}
 		}
 		return token{text: value, literal: true}, rest, nil

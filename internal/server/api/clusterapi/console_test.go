@@ -52,7 +52,7 @@ func TestConsole_RejectsOtherScripts(t *testing.T) {
 	// the node is embedded in the test process
 	wantError(http.StatusNotImplemented, `server.Dispose()`, "end the program")
 	wantError(http.StatusBadRequest, silence+`server.ServerStore.EnsureNotPassiveAsync(null, "A`, "string")
-	wantError(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "as which it has started")
+	wantError(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "with which it was started")
 	wantError(http.StatusBadRequest, `server.ServerStore.Cluster.WaitForIndexNotification("x").Wait()`, "RaftCommandIndex")
 	wantError(http.StatusBadRequest, ` ; `, "Script")
 	n.Want(http.StatusBadRequest, "POST", "/admin/console", scriptBody(`server.Dispose()`)).WantError(t, "BadRequestException", "serverScript")

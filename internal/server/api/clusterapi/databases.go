@@ -451,7 +451,7 @@ func (h *handler) putSettings(r *web.Request) error {
 	}
 	parsed, err := state.ParseSettings(settings)
 	if err != nil {
-		return &web.InvalidError{What: "the body", Want: "an object of texts: " + err.Error()}
+		return &web.InvalidError{What: "the body", Want: "an object of strings: " + err.Error()}
 	}
 	if _, err := h.server.Config().ForDatabase(parsed); err != nil {
 		return err

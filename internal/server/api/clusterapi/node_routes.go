@@ -21,7 +21,7 @@ func withUpdateReasonParams(params ...openapi.Param) []openapi.Param {
 }
 
 func (h *handler) nodeRoutes() []web.Route {
-	forceParam := openapi.Param{"force", "bool", "make the change even if the nodes that respond are no majority afterwards"}
+	forceParam := openapi.Param{"force", "bool", "make the change even if the nodes that respond would not be a majority afterwards"}
 	return web.InGroup("Node and cluster", []web.Route{
 		{
 			Method: "GET", Path: "/", Permission: access.Anyone,
@@ -65,7 +65,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.getDatabaseTopology,
 			Summary: "Returns the topology of a database.",
 			Query: withUpdateReasonParams(web.DatabaseNameParam,
-				openapi.Param{"applicationIdentifier", "string", "who asks; means nothing to the server"},
+				openapi.Param{"applicationIdentifier", "string", "identifies the caller; ignored"},
 				openapi.Param{"private", "bool", "accepted and ignored"},
 			),
 			Responses: []string{
@@ -92,8 +92,8 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/rachis/waitfor", Permission: access.AnyUser,
 			Handler:   h.awaitRaftIndex,
-			Summary:   "Answers when this node has applied the cluster's log up to an index.",
-			Query:     []openapi.Param{{"index", "int", "the RaftCommandIndex that a node has answered"}},
+			Summary:   "Responds when this node has applied the cluster's log up to an index.",
+			Query:     []openapi.Param{{"index", "int", "the RaftCommandIndex from an earlier response"}},
 			Responses: []string{"204"},
 		},
 		{
@@ -134,7 +134,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/admin/cluster/log", Permission: access.Operate,
 			Handler:   h.getClusterLog,
-			Summary:   "Returns how far this node's Raft log reaches, and how much of it is applied.",
+			Summary:   "Returns the range of this node's Raft log, and the applied index.",
 			Responses: []string{"200 {Role: string, Term: int, FirstEntryIndex: int, LastLogEntryIndex: int, AppliedIndex: int}"},
 		},
 		{
@@ -147,11 +147,11 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "PUT", Path: "/admin/cluster/node", Permission: access.AdminCluster,
 			Handler: h.putNode,
-			Summary: "Adds a node to the cluster. Any node takes the request.",
+			Summary: "Adds a node to the cluster. Any node accepts the request.",
 			Query: []openapi.Param{
 				{"url", "string", "URL of the node's HTTP API"},
 				{"tag", "string", "its tag, 1 to 4 upper-case letters; by default the next free one"},
-				{"watcher", "bool", "it follows, and does not vote"},
+				{"watcher", "bool", "add it as a watcher, which does not vote"},
 				web.RequestIDParam,
 			},
 			Responses: []string{"200 MembersChanged", "204"},
@@ -232,7 +232,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "POST", Path: "/admin/cluster/upgrade", Permission: access.AdminCluster,
 			Handler: h.finishUpgrade,
 			Summary: "Finishes an upgrade: raises the cluster version, which switches on new features. Older " +
-				"builds cannot run afterwards. Fails with 409 unless every node is reachable and able.",
+				"builds cannot run afterwards. Fails with 409 unless every node is reachable and upgraded.",
 			Responses: []string{"200 Upgrade"},
 		},
 		{
@@ -244,7 +244,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/admin/cluster/reelect", Permission: access.AdminCluster,
 			Handler:   h.reelectLeader,
-			Summary:   "Makes the leader hand over to another node. Any node takes the request.",
+			Summary:   "Makes the leader hand over to another node. Any node accepts the request.",
 			Responses: []string{"204"},
 		},
 		{
@@ -258,7 +258,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/admin/cluster/observer/suspend", Permission: access.AdminCluster,
 			Handler:   h.suspendObserver,
-			Summary:   "Stops the observer from changing database groups, or lets it go on.",
+			Summary:   "Suspends or resumes the observer's changes to database groups.",
 			Query:     []openapi.Param{{"value", "bool", "true suspends, false resumes; required"}, web.RequestIDParam},
 			Responses: []string{"204"},
 		},

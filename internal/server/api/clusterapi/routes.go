@@ -60,13 +60,13 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 			Method: "GET", Path: "/databases", Permission: access.AnyUser,
 			Handler:   h.getDatabases,
 			Summary:   "Lists all databases.",
-			Query:     []openapi.Param{web.StartParam, web.PageSizeAllParam, {"namesOnly", "bool", "names and nothing else"}},
+			Query:     []openapi.Param{web.StartParam, web.PageSizeAllParam, {"namesOnly", "bool", "return only the names"}},
 			Responses: []string{"200 {Databases: (string | object)[]}"},
 		},
 		{
 			Method: "GET", Path: "/admin/databases", Permission: access.Operate,
 			Handler:   h.getDatabaseRecord,
-			Summary:   "The record of a database.",
+			Summary:   "Returns the record of a database.",
 			Query:     []openapi.Param{web.DatabaseNameParam},
 			Responses: []string{"200 DatabaseRecord", "404"},
 		},
@@ -74,7 +74,7 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 			Method: "PUT", Path: "/admin/databases", Permission: access.Operate,
 			Handler:   h.putDatabase,
 			Summary:   "Creates a database or updates its record.",
-			Query:     []openapi.Param{web.DatabaseNameParam, {"replicationFactor", "int = 1", "on how many nodes"}, web.RequestIDParam},
+			Query:     []openapi.Param{web.DatabaseNameParam, {"replicationFactor", "int = 1", "the number of replicas"}, web.RequestIDParam},
 			Bodies:    []string{"DatabaseRecord"},
 			Responses: []string{"201 DatabaseChanged"},
 		},
@@ -119,7 +119,7 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 			Query: []openapi.Param{
 				web.DatabaseNameParam,
 				{"node", "string", "tag of the node; by default one without a replica"},
-				{"mentor", "string", "tag of the member that feeds it; by default the cluster chooses"},
+				{"mentor", "string", "tag of the member that fills the replica; by default the cluster chooses"},
 				web.RequestIDParam,
 			},
 			Responses: []string{"201 DatabaseChanged"},
@@ -167,7 +167,7 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 }
 
 func (h *handler) operationRoutes() []web.Route {
-	idParams := []openapi.Param{{"id!", "int", "the operation's id"}, web.NodeTagParam}
+	idParams := []openapi.Param{{"id!", "int", "the operation ID"}, web.NodeTagParam}
 	return web.InGroup("Operations", []web.Route{
 		{
 			Method: "GET", Path: "/operations/state", Permission: access.Operate,
@@ -241,7 +241,7 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/admin/record", Permission: access.AdminDatabase,
 			Handler:   h.getRecordOfRequestDatabase,
-			Summary:   "The record of a database.",
+			Summary:   "Returns the record of a database.",
 			Responses: []string{"200 DatabaseRecord"},
 		},
 		{

@@ -154,7 +154,7 @@ var (
 // have, so such a request is rejected.
 func sendAttachment(r *web.Request, ref attachmentRef) error {
 	if r.Writer == nil {
-		return &web.UnsupportedError{What: "an attachment inside multi_get", Hint: "POST attachments/bulk answers with many"}
+		return &web.UnsupportedError{What: "an attachment inside multi_get", Hint: "use POST attachments/bulk to read several"}
 	}
 	var a bundle.Attachment
 	var ok bool

@@ -67,7 +67,7 @@ func TestBulkDocs_CopyRejectsExistingAttachmentName(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
 	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath,
 		`{"Commands":[{"Type":"AttachmentCOPY","Id":"a","Name":"x","DestinationId":"a","DestinationName":"X"}]}`).
-		WantError(t, "ConcurrencyException", "but was expected not to be there")
+		WantError(t, "ConcurrencyException", "but was expected not to exist")
 }
 
 // An attachment can refer to a document of the same batch whose ID the server completes.

@@ -36,7 +36,7 @@ func (b *bulkRequest) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) 
 	}
 	if b.form == nil {
 		return bulkCommand{}, &web.InvalidError{
-			What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, behind the one with the commands",
+			What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, after the one with the commands",
 		}
 	}
 	c := &database.PutAttachment{

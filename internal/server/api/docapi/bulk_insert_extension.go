@@ -39,7 +39,7 @@ func (b *bulkInsert) addSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 		return err
 	}
 	if format != "" && format != "UnixTimeInMs" {
-		return &web.UnsupportedError{What: "time format " + format, Hint: "UnixTimeInMs is there"}
+		return &web.UnsupportedError{What: "time format " + format, Hint: "use UnixTimeInMs"}
 	}
 	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id}}
 	if cmd.In.Name, err = requiredStringField(series, "Name", "the name of the time series"); err != nil {
@@ -102,13 +102,13 @@ func (b *bulkInsert) addAttachment(stream *bulkinsert.Reader, c bulkinsert.Comma
 		return err
 	}
 	if remote, ok := v.Field("RemoteParameters"); ok && !remote.IsNull() {
-		return &web.UnsupportedError{What: "an attachment that is kept elsewhere", Hint: "leave out RemoteParameters"}
+		return &web.UnsupportedError{What: "a remote attachment", Hint: "leave out RemoteParameters"}
 	}
 	length, ok := v.Field("ContentLength")
 	n, isInt := length.Int64()
 	if !ok || !isInt || n < 0 {
 		return &web.InvalidError{
-			What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes behind the command",
+			What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes after the command",
 		}
 	}
 	uploads := b.db.NewUploads()

@@ -22,7 +22,7 @@ func (f *changesSocket) listen(ctx context.Context, conn *websocket.Conn) error 
 			return err
 		}
 		if kind != websocket.MessageText {
-			return &web.CloseError{Status: websocket.StatusUnsupportedData, Reason: "commands are text"}
+			return &web.CloseError{Status: websocket.StatusUnsupportedData, Reason: "commands must be text messages"}
 		}
 		command, err := parseChangesCommand(text)
 		if err == nil {

@@ -332,8 +332,8 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 		}
 	}
 	policy := websocket.StatusPolicyViolation
-	wantClosed(`{"CommandId":1,"Command":"watch-everything"}`, policy, "no such command")
-	wantClosed(`{"CommandId":1,"Command":"unwatch"}`, policy, "no such command")
+	wantClosed(`{"CommandId":1,"Command":"watch-everything"}`, policy, "unknown command")
+	wantClosed(`{"CommandId":1,"Command":"unwatch"}`, policy, "unknown command")
 	wantClosed(`{"CommandId":1,"Command":"watch-doc","Param":null}`, policy, "Param is missing")
 	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a"]}`, policy, "Params")
 	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a",1]}`, policy, "Params")

@@ -138,7 +138,7 @@ func (b *clusterBatch) readID(v jsondoc.Value) (string, error) {
 		return "", err
 	}
 	if id == "" {
-		return "", &web.InvalidError{What: "property Id", Want: "a complete id in a cluster-wide transaction"}
+		return "", &web.InvalidError{What: "property Id", Want: "a complete ID in a cluster-wide transaction"}
 	}
 	if last := id[len(id)-1]; last == '|' || last == b.separator {
 		return "", &IncompleteIDError{id: id, separator: b.separator}

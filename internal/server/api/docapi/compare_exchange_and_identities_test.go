@@ -165,7 +165,7 @@ func TestIdentities_NextSeedList(t *testing.T) {
 	n.Want(http.StatusBadRequest, "POST", identityPath+"next", "").WantError(t, "BadRequestException", "name")
 	n.Want(http.StatusBadRequest, "POST", identityPath+"next?name=%7C", "").WantError(t, "BadRequestException", "empty")
 	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u", "").WantError(t, "BadRequestException", "value")
-	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "below 0")
+	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "is negative")
 }
 
 func TestIdentities_CompleteDocumentIDs(t *testing.T) {

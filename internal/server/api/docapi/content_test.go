@@ -67,7 +67,7 @@ func TestPutDocument_RejectsInvalidContent(t *testing.T) {
 	wantRejected(parseError, "line 1", `{'a':1}`)
 	wantRejected(parseError, "line 1", `{"a":"`+"\n"+`"}`)
 	wantRejected(parseError, "cut off", `{"a":1`)
-	wantRejected(parseError, "nothing more behind", `{} {}`)
+	wantRejected(parseError, "nothing after", `{} {}`)
 	wantRejected(badRequest, "object", `[1]`)
 	wantRejected(badRequest, "object", `null`)
 	wantRejected(badRequest, "object", `"text"`)

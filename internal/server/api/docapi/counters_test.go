@@ -65,7 +65,7 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 	wantError(413, badRequest, "limit is 512", apitest.CounterOps("a", `{"Type":"Put","CounterName":"`+strings.Repeat("x", 513)+`","Delta":1}`))
 	wantError(500, "DocumentDoesNotExistException", "Document b does not exist", apitest.CounterOps("b", `{"Type":"Delete","CounterName":"x"}`))
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"x","Delta":-9223372036854775808}`))
-	wantError(400, "CounterOverflowException", "64 bits",
+	wantError(400, "CounterOverflowException", "64-bit",
 		apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
 	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, badRequest, "parameter docId")
 	if after := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(after.Body, `"y"`) {

@@ -20,10 +20,10 @@ func (h *handler) getDocuments(r *web.Request) error {
 	case r.Params.Has("id"):
 		return h.loadDocuments(r, r.Params.All("id"))
 	case r.Params.Has("counter"):
-		return &web.UnsupportedError{What: "including counters in a listing", Hint: "documents loaded by id can include them"}
+		return &web.UnsupportedError{What: "including counters in a listing", Hint: "documents loaded by ID can include them"}
 	case r.Params.Has("cmpxchg"):
 		return &web.UnsupportedError{
-			What: "including compare-exchange values in a listing", Hint: "documents loaded by id can include them",
+			What: "including compare-exchange values in a listing", Hint: "documents loaded by ID can include them",
 		}
 	case r.Params.Has("startsWith"):
 		return h.listByPrefix(r)
@@ -83,7 +83,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	includePaths := r.Params.All("include")
 	if r.SnapshotToken != "" && (r.Params.Has("cmpxchg") || IsClusterWide(r)) {
 		return &web.UnsupportedError{
-			What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are the cluster's, and not part of it",
+			What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are stored in the cluster, and a snapshot does not include them",
 		}
 	}
 	seriesIncludes, err := parseSeriesIncludes(r.Params)

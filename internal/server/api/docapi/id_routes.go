@@ -11,7 +11,7 @@ import (
 func (h *handler) idRoutes() []web.Route {
 	identity := openapi.Param{"name!", "string", "the identity's name, with or without | at its end"}
 	key := openapi.Param{"key!", "string", "the value's key"}
-	index := openapi.Param{"index", "int = 0", "the index that the value has; 0: there is none"}
+	index := openapi.Param{"index", "int = 0", "the expected index of the value; 0 if it must not exist"}
 	return web.InGroup("IDs and compare-exchange", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/hilo/next", Permission: access.WriteDatabase,
@@ -20,8 +20,8 @@ func (h *handler) idRoutes() []web.Route {
 			Query: []openapi.Param{
 				{"tag!", "string", "ID prefix"},
 				{"lastBatchSize", "int = 0", "the size of the caller's last range"},
-				{"lastRangeAt", "string", "when it got that"},
-				{"lastMax", "int = 0", "the last number of that"},
+				{"lastRangeAt", "string", "when the caller received its last range"},
+				{"lastMax", "int = 0", "the highest number of the caller's last range"},
 				{"identityPartsSeparator", "string = /", "separator after the prefix"},
 			},
 			Responses: []string{"200 {Prefix: string, Low: int, High: int, LastSize: int, ServerTag: string, LastRangeAt: time}"},
@@ -66,7 +66,7 @@ func (h *handler) idRoutes() []web.Route {
 			Summary: "Reads compare-exchange values.",
 			Query: []openapi.Param{
 				{"key", "string[]", "the keys of the values"},
-				{"startsWith", "string", "the beginning of the keys, which order the answer"},
+				{"startsWith", "string", "key prefix; results are sorted by key"},
 				web.StartParam,
 				web.PageSizeAllParam,
 			},

@@ -72,7 +72,7 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	wantScriptError(`let a;\nthis.v = a; a.b = 1`, "script, line 2, column 14: TypeError: cannot set property 'b' of undefined\n  this.v = a; a.b = 1\n")
 	wantScriptError(`throw 5`, "script: 5")
 	wantScriptError(`for (;;) {}`, "over the limit on steps of 10000 steps")
-	wantScriptError(`counterRaw(this, 'likes')`, "counterRaw() is not offered")
+	wantScriptError(`counterRaw(this, 'likes')`, "counterRaw() is not available")
 	wantScriptError(`incrementCounter(this, 'likes', 1.5)`, "integers")
 	wantScriptError(`put('b', 5)`, "put(): the document must be an object")
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, 'A:1-x')"}}`).WantError(t, "ConcurrencyException", "b")
@@ -191,7 +191,7 @@ func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	if want, got := `"left":[1,[2,5],[]]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
 		t.Errorf("got %s, want it to contain %s", got.Body, want)
 	}
-	runPatch(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "no date")
+	runPatch(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "not a valid date")
 	runPatch(http.StatusInternalServerError, "a", `const s = timeseries(this, 'HR'); s.append('2024-01-05', 1); s.get()`).WantError(t, "JavaScriptException", "before you change it")
 
 	runPatch(http.StatusOK, "a", `incrementCounter(this, 'likes', 5); incrementCounter(this, 'Likes'); this.likes = [counter('a', 'likes'), counter(this, 'none')]`).

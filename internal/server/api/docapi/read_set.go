@@ -98,7 +98,7 @@ func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	etag, err = strconv.ParseInt(etagText, 10, 64)
 	if err != nil || etag < 0 || databaseID == "" {
 		return 0, &web.InvalidError{
-			What: "property State of ReadSet", Value: stateText, Want: "the State of a snapshot, as there are Prefixes or Collections",
+			What: "property State of ReadSet", Value: stateText, Want: "the State of a snapshot, which Prefixes and Collections require",
 		}
 	}
 	if databaseID != r.DB.ID() {

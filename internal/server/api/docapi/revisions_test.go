@@ -116,7 +116,7 @@ func TestRevisions_RejectsInvalidConfigurations(t *testing.T) {
 	wantRejected("MinimumRevisionsToKeep is -1", `{"Default":{"MinimumRevisionsToKeep":-1}}`)
 	wantRejected(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"soon"}}`)
 	wantRejected(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"1.-5:00:00"}}`)
-	wantRejected("configuration of revisions", `{"Default":[]}`)
+	wantRejected("revisions configuration", `{"Default":[]}`)
 }
 
 func TestRevisions_HugeAgeKeepsAll(t *testing.T) {

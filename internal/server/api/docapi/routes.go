@@ -56,7 +56,7 @@ func Routes(env *web.Env) []web.Route {
 var (
 	idParam         = openapi.Param{"id!", "string", "the document ID"}
 	docIDParam      = openapi.Param{"docId!", "string", "the document ID"}
-	collectionParam = openapi.Param{"collection", "string", "the name of a collection; all documents without it"}
+	collectionParam = openapi.Param{"collection", "string", "the name of a collection (default: all documents)"}
 )
 
 func (h *handler) conflictSolverRoutes() []web.Route {
@@ -89,10 +89,10 @@ func (h *handler) collectionRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/studio/collections/preview", Permission: access.ReadDatabase,
 			Handler: h.getPreview,
-			Summary: "A page of a table of documents, the last written first.",
+			Summary: "Returns a page of documents as table rows, most recently written first.",
 			Query: []openapi.Param{
 				collectionParam,
-				{"column", "string[]", "paths of the fields to show, such as Address.City; all when there is none"},
+				{"column", "string[]", "paths of the fields to show, such as Address.City (default: all)"},
 				web.StartParam, web.PageSizeParam,
 			},
 			Headers: []string{"If-None-Match", "Rookery-Snapshot"},
@@ -102,7 +102,7 @@ func (h *handler) collectionRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/studio/collections/fields", Permission: access.ReadDatabase,
 			Handler: h.getCollectionFields,
-			Summary: "The fields that documents have, by a sample of them.",
+			Summary: "Returns the fields found in a sample of documents.",
 			Query:   []openapi.Param{collectionParam},
 			Headers: []string{"Rookery-Snapshot"},
 			Responses: []string{`200 {DocumentsSampled: int, IsCut: bool,
@@ -123,12 +123,12 @@ func (h *handler) documentRoutes() []web.Route {
 		{"to", "string[]", "where each range of timeseries ends"},
 		{"timeseriestime", "string[]", "names of time series, with timeType=Last, timeValue and timeUnit for each"},
 		{"timeType", "string[]", "Last"},
-		{"timeValue", "int[]", "how many of timeUnit"},
+		{"timeValue", "int[]", "the length of the range, in units of timeUnit"},
 		{"timeUnit", "string[]", "Second, Minute, Hour, Day, Month …"},
 		{"timeseriescount", "string[]", "names of time series, with countType=Last and countValue for each"},
 		{"countType", "string[]", "Last"},
 		{"countValue", "int[]", "how many entries"},
-		{"txMode", "string", "ClusterWide: change vectors are those of atomic guards"},
+		{"txMode", "string", "ClusterWide returns change vectors that include the atomic guards"},
 		web.MetadataOnlyParam,
 	}
 	return web.InGroup("Documents", []web.Route{
@@ -212,12 +212,12 @@ func (h *handler) documentRoutes() []web.Route {
 			Summary: "Runs a batch of commands in one transaction.",
 			Query: []openapi.Param{
 				{"numberOfReplicasToWaitFor", "string", "number of other nodes that must have the batch, or majority"},
-				{"waitForReplicasTimeout", "span", "how long to wait for them"},
-				{"throwOnTimeoutInWaitForReplicas", "bool = true", "whether it is an error when they do not"},
+				{"waitForReplicasTimeout", "span", "how long to wait for the replicas"},
+				{"throwOnTimeoutInWaitForReplicas", "bool = true", "fail if the wait for replicas times out"},
 				{"waitForIndexesTimeout", "span", "how long to wait for indexes"},
-				{"waitForIndexThrow", "bool", "whether it is an error when they take longer"},
+				{"waitForIndexThrow", "bool", "fail if the wait for indexes times out"},
 				{"waitForSpecificIndex", "string[]", "which indexes to wait for"},
-				{"disableAtomicDocumentWrites", "bool", "in a cluster-wide transaction: no atomic guards"},
+				{"disableAtomicDocumentWrites", "bool", "disable the atomic guards of a cluster-wide transaction"},
 				web.RequestIDParam,
 			},
 			Headers:   []string{web.WriteIDHeader, web.TriedHeader},

@@ -213,7 +213,7 @@ func parseRanges(params web.Params) ([][]requestedRange, error) {
 		list = append(list, rng)
 	}
 	if len(list) == 0 {
-		return nil, &web.InvalidError{What: "parameter name", Want: "the name of a time series, with from and to behind it"}
+		return nil, &web.InvalidError{What: "parameter name", Want: "the name of a time series, followed by from and to"}
 	}
 	return groupByName(list), nil
 }

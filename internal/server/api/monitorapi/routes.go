@@ -96,7 +96,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/admin/traffic-watch", Permission: access.Operate,
 			Handler:   h.getTrafficWatch,
 			Summary:   "Sends information about every HTTP request over a WebSocket.",
-			Query:     []openapi.Param{{"resourceName", "string", "the name of a database, to hear of its requests alone"}},
+			Query:     []openapi.Param{{"resourceName", "string", "the name of a database, to report only its requests"}},
 			Responses: []string{"101", "400 text/plain string"},
 		},
 		{
@@ -121,7 +121,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.getLogDownload,
 			Summary: "Returns recent log messages as a ZIP file.",
 			Query: []openapi.Param{
-				{"from", "string", "a time; what was logged before is left out"}, {"to", "string", "the same for what was logged after"},
+				{"from", "string", "only messages from this time on"}, {"to", "string", "only messages up to this time"},
 			},
 			Responses: []string{"200 application/zip"},
 		},
@@ -152,7 +152,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/admin/debug/info-package", Permission: access.Operate,
 			Handler:   h.getInfoPackage,
 			Summary:   "Returns the debug package of the server and its databases as a ZIP file.",
-			Query:     []openapi.Param{{"database", "string[]", "names of databases; all that are open without it"}, listParam},
+			Query:     []openapi.Param{{"database", "string[]", "database names (default: all open databases)"}, listParam},
 			Responses: []string{"200 application/zip", "200 PackageFiles"},
 		},
 		{
@@ -185,7 +185,7 @@ func (h *handler) databaseRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/stats/essential", Permission: access.ReadDatabase,
 			Handler:   h.getStats,
-			Summary:   "Returns the same as /stats: newer clients ask here.",
+			Summary:   "Alias of /stats, which newer clients use.",
 			Responses: []string{"200 Stats", "304"},
 		},
 		{
@@ -216,7 +216,7 @@ func (h *handler) databaseRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/collections/stats/detailed", Permission: access.ReadDatabase,
 			Handler: h.getDetailedCollectionStats,
-			Summary: "The same with bytes.",
+			Summary: "Returns the number of documents and the size of each collection.",
 			Headers: []string{"Rookery-Snapshot"},
 			Responses: []string{`200 {CountOfDocuments: int, CountOfConflicts: int, Collections: {[name]: {Name: string, CountOfDocuments: int, Size: Size, DocumentsSize: Size,
 				DocumentsSizeBeforeCompression: Size, TombstonesSize: Size, RevisionsSize: Size}}}`},
@@ -231,14 +231,14 @@ func (h *handler) diagnosticRoutes() []web.Route {
 			Handler: h.getIOMetrics,
 			Summary: "Returns disk I/O metrics.",
 			Query: []openapi.Param{
-				{"pageSize", "int", "how many events at most"}, {"format", "'json' | 'file'", "file: an export to keep"},
+				{"pageSize", "int", "maximum number of events"}, {"format", "'json' | 'file'", "file returns a recording for rookery inspect io"},
 			},
 			Responses: []string{"200 {Database: string, Node: string, Environments: Environment[]}", "200 application/x-ndjson"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/io-metrics/live", Permission: access.ReadDatabase,
 			Handler:   h.getLiveIOMetrics,
-			Summary:   "The same on a WebSocket, as it happens.",
+			Summary:   "Sends disk I/O metrics over a WebSocket.",
 			Responses: []string{"101", "400 text/plain string"},
 		},
 		{
@@ -260,8 +260,8 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/debug/txinfo", Permission: access.AdminDatabase,
 			Handler: h.getTransactionInfo,
-			Summary: "Lists open transactions, and the requests and snapshots that have held a state for long, " +
-				"with the bytes of journals that stay on the disk for them.",
+			Summary: "Lists open transactions, and the requests and snapshots that have been open for a long time, " +
+				"with the bytes of journals that they retain.",
 			Responses: []string{`200 {Environments: {Name: string, Type: string,
 				Transactions: {Kind: 'Read' | 'Write' | 'Commit', Id: int, Count?: int, Age: number, ReplacedAge?: number, PagesHeld?: int, HeldBytes?: int}[]}[],
 				Readers: {Request: string, Since: time, TransactionId: int, HeldBytes: int}[]}`},
@@ -300,7 +300,7 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/debug/storage/all-environments/report", Permission: access.ReadDatabase,
 			Handler: h.getStorageReport,
-			Summary: "The same, by another name.",
+			Summary: "Alias of the storage report.",
 			Query: []openapi.Param{
 				{"details", "bool", "read all pages to measure how full they are"},
 				{"name", "string", "only the environments of this name: documents, or an index"},

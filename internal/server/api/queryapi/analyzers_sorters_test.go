@@ -118,7 +118,7 @@ func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/analyzers", fmt.Sprintf(`{"Analyzers":[{"Name":"X","Code":%q}]}`, code)).
 			WantError(t, "AnalyzerCompilationException", substring)
 	}
-	wantRejected(`{"Tokenizer":"Words"}`, "there is no tokenizer")
+	wantRejected(`{"Tokenizer":"Words"}`, "unknown tokenizer")
 	wantRejected("class X : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }", "line 2, column")
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"X"}]}`)
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{}`)

@@ -118,12 +118,12 @@ func hostileQueries() []hostileQuery {
 		{name: "a long phrase", text: "from Words where search(Notes, $p)", params: map[string]any{"p": `"` + strings.Repeat("a ", 100_000) + `"`}},
 		{
 			name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)",
-			params: map[string]any{"p": words}, status: http.StatusBadRequest, wantError: "it can have 1000",
+			params: map[string]any{"p": words}, status: http.StatusBadRequest, wantError: "the limit is 1000",
 		},
 		{
 			name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)",
 			params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest,
-			wantError: "it can have 255",
+			wantError: "the limit is 255",
 		},
 		{name: "a long chain", text: "from Words where " + chain(100_000, "N=%", " or ")},
 		{name: "a deep page", text: "from Words where N >= 0 order by Name desc, N as long", start: 2_000_000_000},

@@ -9,10 +9,10 @@ import (
 // indexRoutes returns the routes that define, control and inspect indexes. A "!" after the name of
 // a parameter marks it as required (see openapi.Param).
 func (h *handler) indexRoutes() []web.Route {
-	name := openapi.Param{"name!", "string", "the name of an index, in any case"}
+	name := openapi.Param{"name!", "string", "the name of an index (case-insensitive)"}
 	optionalName := openapi.Param{"name", "string", "index name (default: all)"}
 	names := openapi.Param{"name", "string[]", "index names (default: all)"}
-	clusterWide := openapi.Param{"clusterWide", "bool", "accepted: what is decided holds for all nodes"}
+	clusterWide := openapi.Param{"clusterWide", "bool", "accepted and ignored: the change always applies to all nodes"}
 	putBodies := []string{"{Indexes: IndexDefinition[]}"}
 	putResponses := []string{"201 {Results: {Index: string, RaftCommandIndex: int}[]}"}
 	return web.InGroup("Indexes", []web.Route{
@@ -36,7 +36,7 @@ func (h *handler) indexRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/indexes", Permission: access.ReadDatabase,
 			Handler:   h.getIndexes,
 			Summary:   "Returns one index definition or all of them.",
-			Query:     []openapi.Param{optionalName, web.StartParam, web.PageSizeParam, {"namesOnly", "bool", "answer with names alone"}},
+			Query:     []openapi.Param{optionalName, web.StartParam, web.PageSizeParam, {"namesOnly", "bool", "return only the names"}},
 			Responses: []string{"200 {Results: (IndexDefinition | string)[]}", "404"},
 		},
 		{
@@ -155,7 +155,7 @@ func (h *handler) indexRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/indexes/performance/live", Permission: access.ReadDatabase,
 			Handler:   h.getLiveIndexPerformance,
-			Summary:   "The same on a WebSocket, as it comes.",
+			Summary:   "Sends performance data of indexing batches over a WebSocket.",
 			Query:     []openapi.Param{names},
 			Responses: []string{"101", "400 text/plain string"},
 		},
@@ -165,10 +165,10 @@ func (h *handler) indexRoutes() []web.Route {
 			Summary: "Returns the reduce tree of a map-reduce index.",
 			Query: []openapi.Param{
 				name,
-				{"docId", "string", "the id of a document: the ways from it to all results that it has a part in"},
-				{"key", "string", "JSON: an array with what the rows of a result have in common, such as [\"London\"]"},
-				{"through", "int = 0", "the Number of an item, to go through it to the rows; else the way ends at the root"},
-				{"pageSize", "int = 100", "how many results are listed, without docId and key"},
+				{"docId", "string", "a document ID: return the paths from it to all results that it contributes to"},
+				{"key", "string", "the group key as a JSON array, such as [\"London\"]"},
+				{"through", "int = 0", "the Number of an item to descend into; by default, only the root is returned"},
+				{"pageSize", "int = 100", "maximum number of results, if neither docId nor key is given"},
 			},
 			Responses: []string{"200 MapReduce", "404"},
 		},
@@ -180,7 +180,7 @@ func (h *handler) indexRoutes() []web.Route {
 				name,
 				{"field!", "string", "the name of a field"},
 				{"fromValue", "string", "start after this term"},
-				{"pageSize", "int | ''", "how many at most"},
+				{"pageSize", "int | ''", "maximum number of terms"},
 			},
 			Responses: []string{"200 {Terms: string[], ResultEtag: int, IndexName: string}", "404"},
 		},
@@ -189,25 +189,25 @@ func (h *handler) indexRoutes() []web.Route {
 
 // codeRoutes returns the routes for analyzers and sorters, which users define as code (state.Code).
 func (h *handler) codeRoutes() []web.Route {
-	name := openapi.Param{"name!", "string", "its name, in any case"}
+	name := openapi.Param{"name!", "string", "the name (case-insensitive)"}
 	return web.InGroup("Indexes", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/analyzers", Permission: access.ReadDatabase,
 			Handler:   h.getAnalyzers,
-			Summary:   "Lists the analyzers that the database has, its own and those of all.",
+			Summary:   "Lists the analyzers of the database, including server-wide ones.",
 			Responses: []string{"200 {Analyzers: Code[]}"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/analyzers/test", Permission: access.ReadDatabase,
 			Handler:   h.postAnalyzerTest,
-			Summary:   "Returns the terms that the code of an analyzer makes of a text, without saving anything.",
+			Summary:   "Returns the terms that an analyzer produces for a text, without saving anything.",
 			Bodies:    []string{"{Code: string, Text: string, Name?: string}"},
 			Responses: []string{"200 {Terms: string[], Truncated: bool}"},
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/analyzers", Permission: access.AdminDatabase,
 			Handler:   h.putAnalyzers,
-			Summary:   "Puts analyzers, which cut texts into terms: a recipe, or C# text that amounts to one.",
+			Summary:   "Creates or replaces analyzers, which split text into terms. Each is a JSON recipe or equivalent C# code.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"{Analyzers: Code[]}"},
 			Responses: []string{"201"},
@@ -215,20 +215,20 @@ func (h *handler) codeRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/analyzers", Permission: access.AdminDatabase,
 			Handler:   h.deleteAnalyzer,
-			Summary:   "Deletes one. Succeeds even if it does not exist.",
+			Summary:   "Deletes an analyzer or sorter. Succeeds even if it does not exist.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/sorters", Permission: access.ReadDatabase,
 			Handler:   h.getSorters,
-			Summary:   "Lists the sorters that the database has, its own and those of all.",
+			Summary:   "Lists the sorters of the database, including server-wide ones.",
 			Responses: []string{"200 {Sorters: Code[]}"},
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/sorters", Permission: access.AdminDatabase,
 			Handler:   h.putSorters,
-			Summary:   "Puts sorters, which order by custom(field, 'name'): functions in JavaScript.",
+			Summary:   "Creates or replaces sorters: JavaScript functions for order by custom(field, 'name').",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"{Sorters: Code[]}"},
 			Responses: []string{"201"},
@@ -236,20 +236,20 @@ func (h *handler) codeRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/sorters", Permission: access.AdminDatabase,
 			Handler:   h.deleteSorter,
-			Summary:   "Deletes one. Succeeds even if it does not exist.",
+			Summary:   "Deletes an analyzer or sorter. Succeeds even if it does not exist.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "GET", Path: "/admin/analyzers", Permission: access.Operate,
 			Handler:   h.getAnalyzers,
-			Summary:   "Lists the analyzers of all databases.",
+			Summary:   "Lists the server-wide analyzers.",
 			Responses: []string{"200 {Analyzers: Code[]}"},
 		},
 		{
 			Method: "PUT", Path: "/admin/analyzers", Permission: access.Operate,
 			Handler:   h.putAnalyzers,
-			Summary:   "Puts analyzers, which cut texts into terms: a recipe, or C# text that amounts to one.",
+			Summary:   "Creates or replaces analyzers, which split text into terms. Each is a JSON recipe or equivalent C# code.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"{Analyzers: Code[]}"},
 			Responses: []string{"201"},
@@ -257,20 +257,20 @@ func (h *handler) codeRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/admin/analyzers", Permission: access.Operate,
 			Handler:   h.deleteAnalyzer,
-			Summary:   "Deletes one. Succeeds even if it does not exist.",
+			Summary:   "Deletes an analyzer or sorter. Succeeds even if it does not exist.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "GET", Path: "/admin/sorters", Permission: access.Operate,
 			Handler:   h.getSorters,
-			Summary:   "Lists the sorters of all databases.",
+			Summary:   "Lists the server-wide sorters.",
 			Responses: []string{"200 {Sorters: Code[]}"},
 		},
 		{
 			Method: "PUT", Path: "/admin/sorters", Permission: access.Operate,
 			Handler:   h.putSorters,
-			Summary:   "Puts sorters, which order by custom(field, 'name'): functions in JavaScript.",
+			Summary:   "Creates or replaces sorters: JavaScript functions for order by custom(field, 'name').",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"{Sorters: Code[]}"},
 			Responses: []string{"201"},
@@ -278,7 +278,7 @@ func (h *handler) codeRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/admin/sorters", Permission: access.Operate,
 			Handler:   h.deleteSorter,
-			Summary:   "Deletes one. Succeeds even if it does not exist.",
+			Summary:   "Deletes an analyzer or sorter. Succeeds even if it does not exist.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
 			Responses: []string{"204"},
 		},

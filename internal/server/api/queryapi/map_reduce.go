@@ -78,7 +78,7 @@ func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePa
 	doc, err := jsondoc.Parse([]byte(`{"key":` + text + `}`))
 	if err != nil {
 		return nil, &web.InvalidError{
-			What: "parameter key", Value: text, Want: `a JSON array with the values that the group has in common, such as ["London"]`,
+			What: "parameter key", Value: text, Want: `a JSON array with the group key, such as ["London"]`,
 		}
 	}
 	key, _ := doc.Root().Field("key")

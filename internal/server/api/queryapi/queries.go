@@ -43,7 +43,7 @@ func readQuery(body jsondoc.Value) (req executor.Request, err error) {
 	}
 	if v, ok := body.Field("QueryParameters"); ok && v.Kind() != jsondoc.Null {
 		if v.Kind() != jsondoc.Object {
-			return req, web.FieldError("QueryParameters", v, "an object from names to values")
+			return req, web.FieldError("QueryParameters", v, "an object that maps names to values")
 		}
 		req.Parameters = v.Doc()
 	}
@@ -86,7 +86,7 @@ func ReadQueryFromURL(r *web.Request) (req executor.Request, err error) {
 	if text := r.Params.Get("parameters"); text != "" {
 		if req.Parameters, err = jsondoc.Parse([]byte(text)); err != nil || req.Parameters.Root().Kind() != jsondoc.Object {
 			return req, &web.InvalidError{
-				What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object from names to values",
+				What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object that maps names to values",
 			}
 		}
 	}

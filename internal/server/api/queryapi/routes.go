@@ -56,7 +56,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/debug/queries/running/live", Permission: access.Operate,
 			Handler:   h.getLiveRunningQueries,
-			Summary:   "The same on a WebSocket, as long as any runs.",
+			Summary:   "Sends the running queries over a WebSocket.",
 			Responses: []string{"101", "400 text/plain string"},
 		},
 	})
@@ -74,7 +74,7 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/debug/queries/running/live", Permission: access.ReadDatabase,
 			Handler:   h.getLiveRunningQueries,
-			Summary:   "The same on a WebSocket, as long as any runs.",
+			Summary:   "Sends the running queries over a WebSocket.",
 			Responses: []string{"101", "400 text/plain string"},
 		},
 		{
@@ -82,7 +82,7 @@ func (h *handler) diagnosticRoutes() []web.Route {
 			Handler: h.killQuery,
 			Summary: "Kills a running query.",
 			Query: []openapi.Param{
-				{"id!", "int", "its QueryId"}, {"indexName", "string", "the index that answers it: another one is an error"},
+				{"id!", "int", "its QueryId"}, {"indexName", "string", "the index that the query uses; any other name is an error"},
 			},
 			Responses: []string{"204"},
 		},
@@ -99,9 +99,9 @@ func (h *handler) queryRoutes() []web.Route {
 	parametersParam := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
 	format := openapi.Param{
 		"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
-		"jsonl: a line for each row, as its member Item; csv: a table; array and lines: the rows alone, as an array or one a line",
+		"jsonl: one line per result, in the property Item; csv: a table; array, lines: only the results, as an array or one per line",
 	}
-	field := openapi.Param{"field", "string", "a column of the table, given once for each; all that the rows have unless given"}
+	field := openapi.Param{"field", "string", "a CSV column; can be repeated (default: all fields of the results)"}
 	streamResponses := []string{
 		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, " +
 			"IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
@@ -167,7 +167,7 @@ func (h *handler) queryRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
 			Handler: h.getQueryStream,
-			Summary: "The same with the query in the URL.",
+			Summary: "Streams all results of a query that is given in the URL.",
 			Query: []openapi.Param{
 				queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam,
 			},
@@ -196,15 +196,15 @@ func (h *handler) documentRoutes() []web.Route {
 			Summary: "Streams documents by ID prefix or in write order.",
 			Query: []openapi.Param{
 				{"startsWith", "string", "ID prefix; results are sorted by ID"},
-				{"matches", "string", "patterns for the rest of the id"},
+				{"matches", "string", "patterns for the rest of the ID"},
 				{"exclude", "string", "patterns of IDs to exclude"},
 				{"startAfter", "string", "start after this ID"},
 				{"fromEtag", "int", "return the documents written after this etag, in etag order"},
 				{
 					"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
-					"jsonl, lines: a document a line; csv: a table; array: the documents alone",
+					"jsonl, lines: one document per line; csv: a table; array: only the documents",
 				},
-				{"field", "string", "a column of the table, given once for each; all that the documents have unless given"},
+				{"field", "string", "a CSV column; can be repeated (default: all fields of the documents)"},
 				render.SpreadsheetParam, render.DecimalParam, web.StartParam, web.PageSizeAllParam,
 			},
 			Headers:   []string{"Rookery-Snapshot"},

@@ -44,7 +44,7 @@ func (h *handler) killQuery(r *web.Request) error {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return &web.InvalidError{What: "parameter id", Value: text, Want: "the QueryId of a query that runs"}
+		return &web.InvalidError{What: "parameter id", Value: text, Want: "the QueryId of a running query"}
 	}
 	if err := h.executor.Running().Kill(r.DB.Name(), r.Params.Get("indexName"), id); err != nil {
 		return err

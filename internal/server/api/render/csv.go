@@ -33,7 +33,7 @@ func ReadSpreadsheetOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOption
 		return nil, nil
 	case !isCSV:
 		return nil, &web.InvalidError{
-			What: "parameter format", Value: r.Params.Get("format"), Want: "csv, as the file is for a spreadsheet",
+			What: "parameter format", Value: r.Params.Get("format"), Want: "csv, which the spreadsheet form requires",
 		}
 	case separator == "":
 		return &dump.SpreadsheetOptions{}, nil

@@ -18,7 +18,7 @@ func (h *handler) postEncryptionKey(r *web.Request) error {
 		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
 	}
 	if tag := r.Params.Get("node"); tag != "" && tag != h.server.NodeTag() {
-		return &web.UnsupportedError{What: "sending keys to node " + web.Truncate(tag), Hint: "ask that node itself"}
+		return &web.UnsupportedError{What: "sending keys to node " + web.Truncate(tag), Hint: "send the request to that node"}
 	}
 	text, err := r.ReadBody()
 	defer clear(text)

@@ -49,7 +49,7 @@ func (h *handler) certificateRoutes() []web.Route {
 			Handler: h.getCertificates,
 			Summary: "Lists the registered certificates.",
 			Query: []openapi.Param{
-				{"thumbprint", "string", "only this one"},
+				{"thumbprint", "string", "only the certificate with this thumbprint"},
 				{"name", "string", "only those with this name"},
 				{"metadataOnly", "bool", "leave out the certificates themselves"},
 				{"start", "int = 0", "number of results to skip"},
@@ -291,7 +291,7 @@ func (h *handler) encryptionKeyRoutes() []web.Route {
 			Method: "POST", Path: "/admin/secrets", Permission: access.Operate,
 			Handler:   h.postEncryptionKey,
 			Summary:   "Stores the encryption key for a new encrypted database.",
-			Query:     []openapi.Param{web.DatabaseNameParam, {"node", "string[]", "the tag of the node that is asked"}},
+			Query:     []openapi.Param{web.DatabaseNameParam, {"node", "string[]", "the tag of the node that receives the request"}},
 			Bodies:    []string{"text/plain string"},
 			Responses: []string{"201"},
 		},

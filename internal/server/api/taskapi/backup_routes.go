@@ -112,7 +112,7 @@ func (h *handler) backupRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backup", Permission: access.AdminDatabase,
 			Handler:   h.backUpOnce,
-			Summary:   "Makes one full backup on this node, without a task.",
+			Summary:   "Runs one full backup on this node, without a task.",
 			Query:     []openapi.Param{{"operationId", "int", "a reserved ID for the operation"}},
 			Bodies:    definitionBody,
 			Responses: startedResponses,
@@ -162,7 +162,7 @@ func (h *handler) backupRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/admin/configuration/server-wide/backup", Permission: access.Operate,
 			Handler:   h.deleteServerWideBackup,
-			Summary:   "Does the same, for older clients.",
+			Summary:   "Deletes a server-wide backup task, for older clients.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
 			Responses: []string{"200 " + changedResponse},
 		},

@@ -77,7 +77,7 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 		if old.Webhook == nil || web.WebhookOrigin(old.Webhook.URL)+redactedPath != address.Str() {
 			return old, &state.InvalidCommandError{
 				Field: "Webhook.Url",
-				Reason: "has *** in the place of its path, which may be a credential: create the subscription " +
+				Reason: "has *** instead of its path, which may be a credential: create the subscription " +
 					"here once, with the whole address",
 			}
 		}

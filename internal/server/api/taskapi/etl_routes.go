@@ -62,7 +62,7 @@ func (h *handler) connectionStringRoutes() []web.Route {
 func (h *handler) etlRoutes() []web.Route {
 	const selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
 	name := openapi.Param{"name!", "string", "the name of the task"}
-	stored := openapi.Param{"name", "string", "the name of a stored task, in the place of a definition"}
+	stored := openapi.Param{"name", "string", "the name of a stored task, instead of a definition"}
 	transform := openapi.Param{"transform", "string", "only those of this transform"}
 	deadLetters := deadLetterHandler{find: h.etlDeadLetters, write: writeScriptDeadLetters, now: h.now}
 	return web.InGroup("ETL", []web.Route{
@@ -77,7 +77,7 @@ func (h *handler) etlRoutes() []web.Route {
 		{
 			Method: "RESET", Path: "/databases/{db}/admin/etl", Permission: access.AdminDatabase,
 			Handler: h.resetETL,
-			Summary: "Has an ETL task send all documents again, or go on from another point.",
+			Summary: "Makes an ETL task send all documents again, or continue from another point.",
 			Query: []openapi.Param{
 				{"configurationName!", "string", "the name of the task"},
 				{"transformationName", "string", "only this transform"},
@@ -101,7 +101,7 @@ func (h *handler) etlRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/check", Permission: access.AdminDatabase,
 			Handler: h.checkETL,
-			Summary: "Checks that the destination of an ETL task answers, and has the rights and tables that the task needs.",
+			Summary: "Checks that the destination of an ETL task responds, and has the permissions and tables that the task needs.",
 			Query:   []openapi.Param{stored},
 			Bodies:  []string{"EtlDefinition"},
 			Responses: []string{
@@ -112,7 +112,7 @@ func (h *handler) etlRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/etl/stats", Permission: access.ReadDatabase,
 			Handler:   h.getETLStats,
-			Summary:   "Tells how each transform of the ETL tasks stands.",
+			Summary:   "Returns the status of each transform of the ETL tasks.",
 			Query:     []openapi.Param{{"name", "string", "only the task with this name"}},
 			Responses: []string{"200 {Results: EtlStats[]}", missing},
 		},
@@ -166,7 +166,7 @@ func (h *handler) queueSinkRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/test", Permission: access.AdminDatabase,
 			Handler: h.dryRunQueueSink,
 			Summary: "Shows what a script of a queue sink would write for a message, and writes nothing.",
-			Query:   []openapi.Param{{"name", "string", "the name of a stored sink, in the place of a Configuration"}},
+			Query:   []openapi.Param{{"name", "string", "the name of a stored sink, instead of a Configuration"}},
 			Bodies: []string{
 				"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: " +
 					"string, Key?: string, Headers?: object | null, Tombstone?: bool}",
@@ -195,7 +195,7 @@ func (h *handler) queueSinkRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/dead-letters/discard", Permission: access.AdminDatabase,
 			Handler:   deadLetters.discard,
-			Summary:   "Discards dead letters, and so their messages.",
+			Summary:   "Discards dead letters together with their messages.",
 			Query:     []openapi.Param{name, script},
 			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}", missing},

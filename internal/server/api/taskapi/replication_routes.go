@@ -47,7 +47,7 @@ func (h *handler) replicationRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/admin/tasks/pull-replication/hub/access", Permission: access.AdminDatabase,
 			Handler: h.getHubAccesses,
-			Summary: "Lists the certificates that a hub lets in.",
+			Summary: "Lists the certificates that a hub accepts.",
 			Query:   []openapi.Param{hub, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; default: all"}},
 			Responses: []string{
 				"200 {Results: {Name: string, Thumbprint: string, Certificate: string, NotBefore: time, NotAfter: time, Subject: string, Issuer: string, " +
@@ -66,7 +66,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Method: "DELETE", Path: "/databases/{db}/admin/tasks/pull-replication/hub/access", Permission: access.AdminDatabase,
 			Handler:   h.deleteHubAccess,
 			Summary:   "Revokes the access of a certificate, and ends its connections.",
-			Query:     []openapi.Param{hub, {"thumbprint!", "string", "of the certificate"}, web.RequestIDParam},
+			Query:     []openapi.Param{hub, {"thumbprint!", "string", "the thumbprint of the certificate"}, web.RequestIDParam},
 			Responses: noContent,
 		},
 		{
@@ -74,7 +74,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Handler: h.generateSinkCertificate,
 			Summary: "Creates a certificate for a sink. It is not registered, and the server does not keep its key.",
 			Query: []openapi.Param{
-				{"name", "string", "its common name"}, {"validDays", "int", "how long it lasts; default: five years"},
+				{"name", "string", "its common name"}, {"validDays", "int", "how long it is valid; default: five years"},
 			},
 			Responses: []string{"200 {PublicKey: string, Certificate: string, Thumbprint: string}"},
 		},
@@ -93,10 +93,10 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary: "Opens the WebSocket on which another cluster replicates. It checks the caller's rights itself.",
 			Query: []openapi.Param{
 				{"database!", "string", "the name of the database"},
-				{"databaseId", "string", "the ID that it has to have"},
+				{"databaseId", "string", "the expected ID of the database"},
 				{"hub", "string", "the name of a hub; without it, the caller only sends"},
 				{"mode", "string", "the directions that a sink asks for"},
-				{"here", "bool", "serve although the hub prefers another node"},
+				{"here", "bool", "accept the connection even if the hub prefers another node"},
 			},
 			Responses: []string{"101", "400 text/plain string", "421 {Message: string, Urls: string[] | null}"},
 		},

@@ -178,7 +178,7 @@ func (h *handler) definitionRoutes() []web.Route {
 			Query: []openapi.Param{
 				{"dryRun", "bool", "only compare"},
 				{"prune", "bool", "delete the definitions that have no file"},
-				{"plan", "string", "the Plan of a dry run: apply nothing if the differences are no longer those"},
+				{"plan", "string", "the Plan of a dry run: apply nothing if the differences have changed since"},
 			},
 			Bodies: []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},
 			Responses: []string{
@@ -235,7 +235,7 @@ func (h *handler) databaseRoutes() []web.Route {
 			Query: []openapi.Param{
 				{
 					"operateOnTypes", "string[]",
-					"what to create: Documents with pictures are always, Indexes as long as nothing is said, RevisionDocuments",
+					"what to create: Documents with their pictures (always), Indexes (by default), RevisionDocuments",
 				},
 			},
 			Responses: []string{"204"},
@@ -247,17 +247,17 @@ func (h *handler) databaseRoutes() []web.Route {
 // name for this feature.
 func (h *handler) transferRoutes() []web.Route {
 	operation := openapi.Param{
-		"operationId", "int", "of operations/next-operation-id: its state is Completed when all was written, and says why when not",
+		"operationId", "int", "an ID from operations/next-operation-id, whose state reports completion or the cause of a failure",
 	}
 	kinds := openapi.Param{"operateOnTypes", "string", "comma-separated item types; overrides the property of the same name"}
-	collections := openapi.Param{"collections", "string[]", "only these, in place of the member of the same name"}
+	collections := openapi.Param{"collections", "string[]", "only these collections; overrides the property of the same name"}
 	export := []openapi.Param{
 		operation, web.NodeTagParam,
-		{"format", "'dump' | 'lines' | 'csv'", "dump: all kinds of items; lines (JSON lines) and csv: documents alone"},
-		{"compression", "'none' | 'gzip' | 'zstd'", "dumps have gzip unless asked otherwise, the others none"},
+		{"format", "'dump' | 'lines' | 'csv'", "dump: all item types; lines (JSON Lines) and csv: only documents"},
+		{"compression", "'none' | 'gzip' | 'zstd'", "default: gzip for dumps, none for other formats"},
 		{
-			"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them " +
-				"there is one for all that documents have, and documents are read twice",
+			"columns", "string", "comma-separated CSV columns, such as @id,Name,Address.City; by default " +
+				"every field is a column, and the documents are read twice",
 		},
 		{"delimiter", "string", "CSV delimiter"},
 		render.SpreadsheetParam, render.DecimalParam, collections, kinds,
@@ -290,7 +290,7 @@ func (h *handler) transferRoutes() []web.Route {
 				{"dryRun", "bool", "checks the whole file and writes nothing; the report has the first 20 documents as Preview"},
 				{"limit", "int", "number of items after which a dry run stops"},
 				{
-					"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import doubles nothing",
+					"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import creates no duplicates",
 				},
 				{"format", "'dump' | 'lines' | 'array' | 'document' | 'csv'", "file format (default: detected)"},
 				{
@@ -298,13 +298,13 @@ func (h *handler) transferRoutes() []web.Route {
 					"the database that wrote the file (default: detected); json converts nothing",
 				},
 				{"path", "string", "the property that holds the array of documents, such as data or hits.hits"},
-				{"key", "string[]", "the properties that make the ID, such as DynamoDB's partition key and sort key"},
+				{"key", "string[]", "the properties that form the ID, such as DynamoDB's partition key and sort key"},
 				{"encoding", "string", "text encoding, such as utf-8, utf-16 or windows-1252 (default: detected)"},
 				{"delimiter", "string", "CSV delimiter: one character, or tab (default: detected)"},
 				{"header", "string", "number of the CSV line with the column names, or none (default: detected)"},
 				{"decimal", "'.' | ','", "decimal separator of formatted numbers in CSV, such as 1.234,50 or 1,234.50"},
 				{"dateOrder", "'dmy' | 'mdy'", "order of day and month in CSV dates such as 01/02/2024"},
-				{"null", "string", "CSV cell that stands for null, such as NULL"},
+				{"null", "string", "CSV cell that represents null, such as NULL"},
 				{
 					"column", "string[]", "HEADER=TYPE sets the type of a CSV column: text, number, boolean, " +
 						"date, json, array, mixed or skip; #3 is the third column",
@@ -314,10 +314,10 @@ func (h *handler) transferRoutes() []web.Route {
 					"maxErrors", "int = 0", "number of invalid items to skip and report before the import stops; SkipCorruptedData skips all of them",
 				},
 				{"resume", "string", "the Mark of a stopped import of the same file, to resume it"},
-				{"size", "int", "of the file in bytes, for whoever watches the progress"},
+				{"size", "int", "the size of the file in bytes, for progress reports"},
 				collections, kinds,
 				{"collection", "string", "collection for documents without one"},
-				{"id", "string", "the property whose text or number is the id of documents that have no @metadata.@id"},
+				{"id", "string", "the property whose string or number is the ID of documents that have no @metadata.@id"},
 				{
 					"idPrefix", "string", "prefix for IDs taken from `id` or from another database's keys " +
 						"(default: none), or created by the server (default: the collection, such as users/)",

@@ -31,7 +31,7 @@ func (h *handler) postSampleData(r *web.Request) error {
 			withRevisions = true
 		default:
 			return &web.UnsupportedError{
-				What: "sample data of type " + kind, Hint: "operateOnTypes=Documents, Attachments, Indexes and RevisionDocuments are there",
+				What: "sample data of type " + kind, Hint: "operateOnTypes accepts Documents, Attachments, Indexes and RevisionDocuments",
 			}
 		}
 	}

@@ -17,7 +17,7 @@ func BackupTypes() []openapi.Type {
 			LocalSettings?: object | null, S3Settings?: object | null, AzureSettings?: object | null, SftpSettings?: object | null, ...}`,
 		},
 		{
-			Name: "BackupTask", Description: "Live is false if the owner did not respond. The rest is then what it saved last.",
+			Name: "BackupTask", Description: "Live is false if the owner did not respond. The other properties then show its last saved state.",
 			Definition: `{TaskId: int, Name: string, ServerWide: bool, Disabled: bool, Live: bool, State: string, Owner: string | null, Why: string, Definition: BackupDefinition,
 			NextFull: time | null, NextIncremental: time | null, RetryAt: time | null, DelayUntil: time | null,
 			LastFull: time | null, LastIncremental: time | null, LastProven: time | null, LastError: {At: time, Node: string, Message: string} | null,
@@ -55,13 +55,13 @@ func ETLTypes() []openapi.Type {
 		},
 		{
 			Name: "EtlTrial",
-			Description: "Steps are all that a batch of these documents sends, in order. Line is 0 if the error " +
-				"is at no place in the script.",
+			Description: "Steps lists what a batch of these documents sends, in order. Line is 0 if the error " +
+				"has no position in the script.",
 			Definition: `{Transform: string, Steps: {Action: string, Target: string, Text?: string, Parameters?: any[], Headers?: object, Columns?: string[], Rows?: any[][]}[],
 			Documents: {Id: string, Rows: int, Output: string[], Error: {Message: string, Line: int, Column: int} | null}[]}`,
 		},
 		{
-			Name: "EtlStats", Description: "Only the owner tells BatchSize and Batches. NextTry is also the next run of a schedule.",
+			Name: "EtlStats", Description: "Only the owner reports BatchSize and Batches. NextTry is also the next run of a schedule.",
 			Definition: `{TaskName: string, TaskId: int, TaskType: string, ConnectionStringName: string, Owner: string | null, Status: ` +
 				status + `, Reason: string | null,
 			Transforms: {Name: string, Status: ` + status +
@@ -71,7 +71,7 @@ func ETLTypes() []openapi.Type {
 				Batches: {Start: time, Documents: int, Rows: int, Bytes: int, Failed: int, TransformMs: number, LoadMs: number}[]}[]}`,
 		},
 		{
-			Name: "EtlDeadLetter", Description: "Input is the text of the document, cut at 8 KiB. Retrying: it waits to be sent again.",
+			Name: "EtlDeadLetter", Description: "Input is the text of the document, truncated at 8 KiB. Retrying means that it is waiting to be sent again.",
 			Definition: `{Id: string, Transform: string, ChangeVector: string, Deleted: bool, Retrying: bool, Step: string, Error: string, Line: int | null, Input: string | null, FailedAt: time}`,
 		},
 	}
@@ -85,7 +85,7 @@ func ReplicationTypes() []openapi.Type {
 		{Name: "ExternalReplication", Definition: "{" + task + ", ConnectionStringName: string, " + delay + ", ...}"},
 		{
 			Name:        "ServerWideReplication",
-			Description: "Each database goes to the one of its name. ApiKey, Certificate and Authority are as in a connection string.",
+			Description: "Each database is replicated to the database with the same name. ApiKey, Certificate and Authority are as in a connection string.",
 			Definition: "{" + task + ", TopologyDiscoveryUrls: string[], " + delay +
 				", ExcludedDatabases?: string[] | null, ApiKey?: string | null, Certificate?: string | null, Authority?: string | null, ...}",
 		},
@@ -96,7 +96,7 @@ func ReplicationTypes() []openapi.Type {
 		},
 		{
 			Name:        "ReplicationSink",
-			Description: "CertificateWithPrivateKey is a PFX or PEM file in base64, and is shown as ***. That, or leaving it out, keeps it; null removes it.",
+			Description: "CertificateWithPrivateKey is a PFX or PEM file in base64, and is shown as ***. Sending *** or omitting it keeps it; null removes it.",
 			Definition: "{" + task +
 				`, ConnectionStringName: string, HubName?: string | null, Mode?: string | null, AccessName?: string | null, CertificateWithPrivateKey?: string | null,
 			CertificatePassword?: string | null, AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null, ...}`,
@@ -162,7 +162,7 @@ func SubscriptionTypes() []openapi.Type {
 	return []openapi.Type{
 		{
 			Name:        "SubscriptionDefinition",
-			Description: "In an update, `Id` or `Name` selects the subscription, and what is missing or null stays. `ChangeVector` is where it starts.",
+			Description: "In an update, `Id` or `Name` selects the subscription, and missing or null properties keep their values. `ChangeVector` is where it starts.",
 			Definition: `{Name?: string | null, Id?: int | null, CreateNew?: bool | null, Query?: string | null, ChangeVector?: string | null,
 			MentorNode?: string | null, PinToMentorNode?: bool | null, Disabled?: bool | null, Deletes?: bool | null, Delayed?: bool | null, OrderBy?: string | null, Retries?: int | null,
 			VisibilityTimeout?: span | null, RetryAfter?: span | null, RetryAfterMax?: span | null, Webhook?: Webhook | null, ...}`,

@@ -189,7 +189,7 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 		return nil, props.err
 	case strings.HasSuffix(w.URL, redactedPath):
 		return nil, &state.InvalidCommandError{
-			Field: "Webhook.Url", Reason: "has *** in the place of its path: only database administrators see and export the whole address",
+			Field: "Webhook.Url", Reason: "has *** instead of its path: only database administrators see and export the whole address",
 		}
 	}
 	return &w, nil

@@ -7,7 +7,7 @@ import (
 )
 
 func (h *handler) subscriptionRoutes() []web.Route {
-	name, id := openapi.Param{"name", "string", "the name of the subscription, in any case"}, openapi.Param{"id", "int", "its SubscriptionId, in place of the name"}
+	name, id := openapi.Param{"name", "string", "the name of the subscription (case-insensitive)"}, openapi.Param{"id", "int", "its SubscriptionId, in place of the name"}
 	const changedResponse = "{Name: string, SubscriptionId: int, RaftCommandIndex: int}"
 	return web.InGroup("Subscriptions", []web.Route{
 		{
@@ -31,7 +31,7 @@ func (h *handler) subscriptionRoutes() []web.Route {
 		{
 			Method: "DELETE", Path: "/databases/{db}/subscriptions", Permission: access.WriteDatabase,
 			Handler:   h.deleteSubscription,
-			Summary:   "Deletes a subscription and ends its workers. It succeeds if there is none.",
+			Summary:   "Deletes a subscription and ends its workers. Succeeds even if it does not exist.",
 			Query:     []openapi.Param{{"taskName", "string", "the name of the subscription"}, id, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
@@ -113,7 +113,7 @@ func (h *handler) workerRoutes() []web.Route {
 	var (
 		name     = openapi.Param{"name!", "string", "the name of the subscription"}
 		batch    = openapi.Param{"batch!", "string", "the ID of the batch"}
-		maxDocs  = openapi.Param{"maxDocs", "int", "the most documents in a batch"}
+		maxDocs  = openapi.Param{"maxDocs", "int", "maximum number of documents in a batch"}
 		workerID = openapi.Param{"workerId", "string", "the worker's name in the status"}
 	)
 	withWorkerErrors := func(responses ...string) []string { return append(responses, "307 Failure", "409 Failure") }

@@ -372,7 +372,7 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 		}
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"DatabaseRecord":{"Sorters":[1]}}`).WantError(t,
-		"BadRequestException", "Sorters of the database record are no object")
+		"BadRequestException", "Sorters of the database record must be an object")
 
 	withoutAnalyzers := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
 	if !strings.Contains(withoutAnalyzers.Body, `"Name":"I"`) || strings.Contains(withoutAnalyzers.Body, "Analyzer") {

@@ -211,7 +211,7 @@ func subscriptionName(r *web.Request) (string, error) {
 func batchIDParam(r *web.Request) (string, error) {
 	batch := r.Params.Get("batch")
 	if batch == "" {
-		return "", &web.InvalidError{What: "parameter batch", Want: "the ID of a batch, as its member Batch has it"}
+		return "", &web.InvalidError{What: "parameter batch", Want: "the ID of a batch, from its property Batch"}
 	}
 	return batch, nil
 }

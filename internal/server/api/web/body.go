@@ -313,7 +313,7 @@ func StringsField(v jsondoc.Value, name string) ([]string, error) {
 	var texts []string
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.String || item.Str() == "" {
-			return nil, &InvalidError{What: "an entry of " + name, JSON: Truncate(string(item.Raw())), Want: "a text that is not empty"}
+			return nil, &InvalidError{What: "an entry of " + name, JSON: Truncate(string(item.Raw())), Want: "a non-empty string"}
 		}
 		texts = append(texts, item.Str())
 	}

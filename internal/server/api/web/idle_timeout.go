@@ -57,7 +57,7 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 		stop()
 		if n += m; err != nil && errors.Is(err, os.ErrDeadlineExceeded) && !w.deadlineFixed.Load() {
 			err = fault.Errorf(fault.Invalid,
-				"the client took nothing of the response for %v, which is the limit (Http.StalledClientTimeoutInSec)",
+				"the client read nothing of the response for %v, which is the limit (Http.StalledClientTimeoutInSec)",
 				w.Timeout)
 		}
 		if err != nil || n == len(p) {

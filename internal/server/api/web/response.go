@@ -162,7 +162,7 @@ func (r *Response) writeChunks(data []byte) error {
 		}
 		if r.waited > slowReaderWaitMax && r.underMemoryPressure() {
 			return fault.Errorf(fault.Unavailable,
-				"the client took %v to read part of the response, and others needed the memory that it kept",
+				"the client took %v to read part of the response, and other requests needed its memory",
 				r.waited.Round(time.Second))
 		}
 	}

@@ -86,7 +86,7 @@ func waitForDisconnect(ctx context.Context, conn *websocket.Conn) error {
 // other origins are rejected.
 func CheckSocketRequest(r *Request) error {
 	if r.Writer == nil {
-		return &UnsupportedError{What: r.Path + " inside multi_get", Hint: "open a WebSocket of its own"}
+		return &UnsupportedError{What: r.Path + " inside multi_get", Hint: "open a separate WebSocket"}
 	}
 	if upgrade := FirstValue(r.Header["Upgrade"]); !strings.EqualFold(upgrade, "websocket") || r.Method != http.MethodGet {
 		return &InvalidError{What: "header Upgrade", Value: upgrade, Want: "websocket: this route is a WebSocket"}

@@ -68,10 +68,10 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 // encrypted and sealer is nil, or vice versa.
 func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	if len(file) < copiesHeaderBytes || string(file[:len(copiesMagic)]) != copiesMagic {
-		return Copies{}, corruptCopiesError("they do not begin as they must")
+		return Copies{}, corruptCopiesError("the magic number is wrong")
 	}
 	if binary.LittleEndian.Uint64(file[copiesChecksumOff:]) != checksum(file, copiesChecksumOff) {
-		return Copies{}, corruptCopiesError("the checksum does not agree")
+		return Copies{}, corruptCopiesError("the checksum does not match")
 	}
 	flags := binary.LittleEndian.Uint32(file[copiesFlagsOff:])
 	body := file[copiesHeaderBytes:]
@@ -80,9 +80,9 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	case version > copiesVersion:
 		return Copies{}, &NewerFormatError{What: "file with copies of dictionaries", Found: version, Readable: copiesVersion}
 	case version != copiesVersion || flags&^flagSealed != 0:
-		return Copies{}, corruptCopiesError("they are of an unknown version")
+		return Copies{}, corruptCopiesError("the version is unknown")
 	case binary.LittleEndian.Uint64(file[copiesBodyLengthOff:]) != uint64(len(body)):
-		return Copies{}, corruptCopiesError("the length does not agree")
+		return Copies{}, corruptCopiesError("the length does not match")
 	case (flags == flagSealed) != (sealer != nil):
 		return Copies{}, &SealedError{Sealed: flags == flagSealed}
 	case sealer == nil:
@@ -110,7 +110,7 @@ func decodeBody(body []byte) (Copies, error) {
 		n := uint64(binary.LittleEndian.Uint32(body))
 		body = body[lengthBytes:]
 		if n > uint64(len(body)) {
-			return Copies{}, corruptCopiesError("a dictionary is cut off")
+			return Copies{}, corruptCopiesError("a dictionary is truncated")
 		}
 		d, err := DecodeDictionary(body[:n:n])
 		if err != nil {
@@ -120,7 +120,7 @@ func decodeBody(body []byte) (Copies, error) {
 		body = body[n:]
 	}
 	if len(body) > 0 {
-		return Copies{}, corruptCopiesError("something follows the last dictionary")
+		return Copies{}, corruptCopiesError("there is data after the last dictionary")
 	}
 	return c, nil
 }

@@ -156,7 +156,7 @@ func (s *decoderState) appendDecoded(dst []byte, h Header, body []byte) ([]byte,
 		return dst, corruptValueError(err.Error())
 	}
 	if len(out) != h.RawBytes {
-		return dst, corruptValueError("it is not as long as it says")
+		return dst, corruptValueError("its length differs from the declared one")
 	}
 	return grown[:start+len(out)], nil
 }

@@ -51,15 +51,15 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 		return Dictionary{}, &NewerFormatError{What: "dictionary", Found: uint32(src[recordVersionOff]), Readable: recordVersion}
 	}
 	if src[recordVersionOff] != recordVersion || src[recordZeroOff]|src[recordZeroOff+1]|src[recordZeroOff+2] != 0 {
-		return Dictionary{}, corruptDictionaryError("it is of an unknown version")
+		return Dictionary{}, corruptDictionaryError("its version is unknown")
 	}
 	nameBytes := uint64(binary.LittleEndian.Uint32(src[recordNameBytesOff:]))
 	dictBytes := uint64(binary.LittleEndian.Uint32(src[recordDictBytesOff:]))
 	if nameBytes > NameBytesMax || dictBytes > DictionaryBytesMax || recordHeaderBytes+nameBytes+dictBytes != uint64(len(src)) {
-		return Dictionary{}, corruptDictionaryError("its lengths do not agree")
+		return Dictionary{}, corruptDictionaryError("its lengths do not match")
 	}
 	if binary.LittleEndian.Uint64(src[recordChecksumOff:]) != checksum(src, recordChecksumOff) {
-		return Dictionary{}, corruptDictionaryError("its checksum does not agree")
+		return Dictionary{}, corruptDictionaryError("its checksum does not match")
 	}
 	d := Dictionary{
 		ID:      binary.LittleEndian.Uint32(src[recordIDOff:]),
@@ -70,7 +70,7 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 		Bytes:   src[recordHeaderBytes+nameBytes:],
 	}
 	if d.ID == 0 {
-		return Dictionary{}, corruptDictionaryError("it has no id")
+		return Dictionary{}, corruptDictionaryError("it has no ID")
 	}
 	return d, nil
 }

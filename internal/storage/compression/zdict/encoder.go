@@ -53,7 +53,7 @@ func checkID(d *Dictionary) error {
 		return corruptDictionaryError(err.Error())
 	}
 	if info.ID() != d.ID || d.ID == 0 {
-		return corruptDictionaryError(fmt.Sprintf("it is number %d and calls itself %d", d.ID, info.ID()))
+		return corruptDictionaryError(fmt.Sprintf("it is registered as %d, but has the ID %d", d.ID, info.ID()))
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (e *SealedError) Error() string {
 	if e.Sealed {
 		return "copies of dictionaries are encrypted, and there is no key"
 	}
-	return "copies of dictionaries are not encrypted, as those of an encrypted environment must be"
+	return "copies of dictionaries are not encrypted, but the environment is"
 }
 
 // NewerFormatError reports a dictionary, or a file of dictionary copies, that was written by a
@@ -61,7 +61,7 @@ type UntrainableError struct{ Err error }
 func (*UntrainableError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UntrainableError) Error() string {
-	return fmt.Sprintf("samples make no dictionary: %v", e.Err)
+	return fmt.Sprintf("cannot train a dictionary from the samples: %v", e.Err)
 }
 
 func (e *UntrainableError) Unwrap() error { return e.Err }

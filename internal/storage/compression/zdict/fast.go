@@ -51,7 +51,7 @@ func decodeFastHeader(block []byte) (h Header, rest []byte, err error) {
 		return h, nil, corruptValueError("its length is malformed")
 	}
 	if raw/fastExpansionMax > len(block) {
-		return h, nil, corruptValueError("it could not become as long as it says")
+		return h, nil, corruptValueError("its declared length is too large for its data")
 	}
 	return Header{Compressed: true, Fast: true, RawBytes: raw}, block, nil
 }

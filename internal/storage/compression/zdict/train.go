@@ -32,7 +32,7 @@ const holdOutEvery = 8
 // current is corrupt.
 func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error) {
 	if len(samples) < SamplesMin {
-		return TrainResult{}, &UntrainableError{Err: fmt.Errorf("%d of them, want %d or more", len(samples), SamplesMin)}
+		return TrainResult{}, &UntrainableError{Err: fmt.Errorf("got %d samples, want %d or more", len(samples), SamplesMin)}
 	}
 	trainingSet, heldOut := splitSamples(samples)
 	currentEncoder, err := NewEncoder(current)

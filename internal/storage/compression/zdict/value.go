@@ -40,7 +40,7 @@ func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 	case kindFast:
 		return decodeFastHeader(body)
 	default:
-		return h, nil, corruptValueError("it is of an unknown kind")
+		return h, nil, corruptValueError("its kind is unknown")
 	}
 }
 
@@ -49,7 +49,7 @@ func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	id, n := binary.Uvarint(body)
 	if n <= 0 || id > 1<<32-1 {
-		return h, nil, corruptValueError("its dictionary's id is malformed")
+		return h, nil, corruptValueError("its dictionary ID is malformed")
 	}
 	body = body[n:]
 	raw, n := binary.Uvarint(body)
@@ -58,7 +58,7 @@ func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	}
 	body = body[n:]
 	if blocks := uint64(len(body)) / blockStoredBytesMin; raw > blocks*blockBytesMax {
-		return h, nil, corruptValueError("it could not become as long as it says")
+		return h, nil, corruptValueError("its declared length is too large for its data")
 	}
 	return Header{Compressed: true, Dictionary: uint32(id), RawBytes: int(raw)}, body, nil
 }

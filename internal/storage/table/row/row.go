@@ -109,7 +109,7 @@ func (r *Row) Parse(src []byte) (reason string) {
 		r.ends[i] = uint32(total) // relative to r.start for now; the next loop makes it absolute
 	}
 	if total > uint64(len(src)-off) {
-		return "the fields reach beyond the bytes"
+		return "the fields extend beyond the end of the row"
 	}
 	r.start = uint32(off)
 	for i := range int(r.fieldCount) {

@@ -175,7 +175,7 @@ func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
 		records, last, b = append(records, r), r, b[end:]
 	}
 	if len(records) == 0 || last.Tx != f.Last || !last.Time.Equal(f.Time) || !earliest.Equal(f.Earliest) {
-		return nil, newDamagedError(f.Name, "its records are not those that its name says")
+		return nil, newDamagedError(f.Name, "its records do not match its name")
 	}
 	return records, nil
 }

@@ -252,7 +252,7 @@ func (m *Manifest) check(encrypted bool) error {
 	case !m.ID.valid() || !m.ID.BelongsTo(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
 		return errors.New("its ID or that of its parent is invalid")
 	case m.Encrypted != encrypted:
-		return errors.New("it is wrong about its own encryption")
+		return errors.New("its encryption does not match what it declares")
 	case m.Time.IsZero():
 		return errors.New("it has no time")
 	case m.Kind == Logical && m.Export != nil && m.Documents == nil && len(m.Indexes) == 0:
@@ -263,7 +263,7 @@ func (m *Manifest) check(encrypted bool) error {
 	var err error
 	m.forEachObject(func(o *Object) {
 		if err == nil && (!m.ownsName(o.Name) || o.Size < 0 || len(o.SHA256) != 64 || !isHex(o.SHA256)) {
-			err = fmt.Errorf("file %q is not one of this backup, or has no size or SHA-256", o.Name)
+			err = fmt.Errorf("file %q does not belong to this backup, or has no size or SHA-256", o.Name)
 		}
 	})
 	names := map[string]bool{}

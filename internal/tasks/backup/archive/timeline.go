@@ -56,7 +56,7 @@ func (tl *Timeline) FileName() string { return join(tl.Folder, timelineFile) }
 // it can be decoded.
 func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUntil time.Time) error {
 	if !tl.ID.valid() || tl.Encrypted != (key != nil) {
-		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", tl.ID)
+		return fmt.Errorf("BUG: timeline %q is not started, or has inconsistent encryption", tl.ID)
 	}
 	// Do not upload an existing file again. Encryption yields different bytes each time, and a
 	// target rejects different bytes under an existing name.

@@ -46,7 +46,7 @@ func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition
 			// the client changed the mode and sent the masked key back, so drop the key
 			key = ""
 		case key == "":
-			return d, newInvalidError("%s is %s, which only stands for a stored key: send the key itself", keyProperty, redact.Mask)
+			return d, newInvalidError("%s is %s, which is only a placeholder for a stored key: send the key itself", keyProperty, redact.Mask)
 		}
 		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode, Key: key}
 	}

@@ -60,7 +60,7 @@ func (d *Data) Add(r io.Reader) error {
 				return &DamagedError{Reason: "its checksum differs"}
 			}
 			if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-				return decodeError(line+1, cmp.Or[error](err, &DamagedError{Reason: "something follows its end"}))
+				return decodeError(line+1, cmp.Or[error](err, &DamagedError{Reason: "there is data after its end"}))
 			}
 			return nil
 		}
@@ -93,7 +93,7 @@ func (d *Data) addEntry(e *entry) error {
 		case h.Version > version:
 			return &NewerFormatError{Version: h.Version}
 		case err != nil:
-			return &DamagedError{Reason: "its head cannot be read"}
+			return &DamagedError{Reason: "its header cannot be read"}
 		case d.isLater:
 			d.entries, d.removed = map[entryID]entry{}, map[entryID]bool{}
 		case h.Base == "":

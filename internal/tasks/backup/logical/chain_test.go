@@ -272,7 +272,7 @@ func TestRestore_RejectsInvalidChain(t *testing.T) {
 	wantRestoreError("it is an export", full, []byte(`{"BuildVersion":54117}`))
 	wantRestoreError("file 1 of the backup", full[:len(full)-3])
 	wantRestoreError("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
-	wantRestoreError("it should give", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
+	wantRestoreError("it should restore", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
 	wantRestoreError("content", bytes.Replace(full, []byte(`"Attachments":[`), []byte(`"Others":[`), 1))
 }
 

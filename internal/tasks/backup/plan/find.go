@@ -114,7 +114,7 @@ func Find(c *archive.Catalog, request Request) (RestorePath, error) {
 		if !request.OrEarlier || unrestorable.Before == nil {
 			return RestorePath{}, unrestorable
 		}
-		r, f.notes = f.routeToPoint(*unrestorable.Before), append(f.notes, unrestorable.Error()+". That earlier point was taken.")
+		r, f.notes = f.routeToPoint(*unrestorable.Before), append(f.notes, unrestorable.Error()+". That earlier point was used.")
 	}
 	return f.buildPath(r)
 }
@@ -249,7 +249,7 @@ func (f *finder) findByTime() (route, *UnrestorableError) {
 		Reason: fmt.Sprintf("the backups do not have the database's state at %s", formatTime(when)),
 	})
 	if unrestorable.After == nil && unrestorable.Before != nil {
-		unrestorable.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", formatTime(when))
+		unrestorable.Reason = fmt.Sprintf("the backups end before %s, and do not show whether anything was written in between", formatTime(when))
 	}
 	for _, t := range f.timelines {
 		if unrestorable.Before == nil || unrestorable.Before.Timeline == t.name {

@@ -47,7 +47,7 @@ func (f *finder) buildPath(r route) (RestorePath, error) {
 				Cause:  err, Before: &backupPoint,
 			}
 		}
-		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", r.link.FileName(), err))
+		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data comes from backup %s, because %v.", r.link.FileName(), err))
 	}
 	p.LaterCluster = f.laterClusterFiles(r, &p)
 	return p, nil

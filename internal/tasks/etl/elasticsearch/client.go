@@ -49,7 +49,7 @@ type serverError struct {
 
 func (e *serverError) Error() string {
 	if e.Type == "" {
-		return fmt.Sprintf("Elasticsearch answered %d %s", e.Status, http.StatusText(e.Status))
+		return fmt.Sprintf("Elasticsearch returned %d %s", e.Status, http.StatusText(e.Status))
 	}
 	reason := e.Reason
 	if e.CausedBy != nil {
@@ -151,13 +151,13 @@ func (c *client) doOnNode(ctx context.Context, node *url.URL, method, path strin
 	}
 	response, err := c.http.Do(request)
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
-		return fmt.Errorf("%s does not answer: %w", node.Host, urlErr.Err)
+		return fmt.Errorf("%s does not respond: %w", node.Host, urlErr.Err)
 	}
 	defer response.Body.Close() //nolint:errcheck // opened for reading only
 	text, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s broke off its response: %w", node.Host, err)
+		return fmt.Errorf("%s sent an incomplete response: %w", node.Host, err)
 	case response.StatusCode >= http.StatusMultipleChoices:
 		var errorBody struct{ Error serverError }
 		_ = json.Unmarshal(text, &errorBody) // a proxy's error page is not JSON
@@ -174,5 +174,5 @@ func (c *client) doOnNode(ctx context.Context, node *url.URL, method, path strin
 }
 
 func notElasticsearchError(node *url.URL) error {
-	return fmt.Errorf("%s does not answer as Elasticsearch does", node.Host)
+	return fmt.Errorf("%s does not respond like Elasticsearch", node.Host)
 }

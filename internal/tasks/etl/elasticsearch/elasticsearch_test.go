@@ -143,8 +143,8 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 		bulkResponse(409, "version_conflict_engine_exception"): "index orders has a newer version of orders/2",
 		"413 ":                        "refused map[], loaded false",
 		"429 {}":                      "busy for 7s",
-		"200 {}":                      "does not answer as Elasticsearch does",
-		"500 what is nobody's to see": "Elasticsearch answered 500 Internal Server Error",
+		"200 {}":                      "does not respond like Elasticsearch",
+		"500 what is nobody's to see": "Elasticsearch returned 500 Internal Server Error",
 	} {
 		d := openDestination(t, startServer(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), startServer(t, map[string]string{"/_bulk": response}))
 		must(d.Begin(t.Context(), 1))

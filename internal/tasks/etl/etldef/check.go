@@ -111,7 +111,7 @@ func checkNames[T any](property string, list []T, limit int, nameOf func(T) stri
 			return err
 		}
 		if slices.ContainsFunc(list[:i], func(other T) bool { return strings.EqualFold(nameOf(other), name) }) {
-			return invalidf(itemProperty, "%q is there twice; names are case-insensitive", name)
+			return invalidf(itemProperty, "%q is listed twice; names are case-insensitive", name)
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func Parse(text []byte) (Definition, error) {
 // describeKind returns the JSON value that a field with the given reflect.Kind needs, as a phrase
 // for an error.
 func describeKind(kind string) string {
-	words := map[string]string{"string": "a string", "bool": "true or false", "int": "a whole number", "slice": "an array"}
+	words := map[string]string{"string": "a string", "bool": "true or false", "int": "an integer", "slice": "an array"}
 	return cmp.Or(words[kind], "an object")
 }
 

@@ -119,7 +119,7 @@ func (d *destination) withTimeout(ctx context.Context, work func(context.Context
 	}
 	<-closed
 	d.producer = nil
-	return cmp.Or(ctx.Err(), fmt.Errorf("no answer from Kafka within %s", d.transactionTimeout()))
+	return cmp.Or(ctx.Err(), fmt.Errorf("no response from Kafka within %s", d.transactionTimeout()))
 }
 
 // Load sends the events of a batch in one transaction.

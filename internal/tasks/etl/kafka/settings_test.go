@@ -28,7 +28,7 @@ func newOptions(servers string, options ...string) (o load.Options) {
 }
 
 // In each case, want is a part of the error, or "<nil>" if the options are valid. No error may
-// quote the value hunter2, which stands for a secret.
+// quote the value hunter2, which represents a secret.
 func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
 	check := func(o load.Options, want string) {
 		t.Helper()

@@ -54,7 +54,7 @@ func topicError(topic, permission string, err error) error {
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		return fmt.Errorf("topic %q does not exist: create it in Kafka (%w)", topic, err)
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return fmt.Errorf("the account lacks a right on topic %q: grant it %s and Describe (%w)", topic, permission, err)
+		return fmt.Errorf("the account lacks a permission on topic %q: grant it %s and Describe (%w)", topic, permission, err)
 	}
 	return fmt.Errorf("topic %q: %w", topic, err)
 }

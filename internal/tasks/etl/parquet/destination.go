@@ -32,7 +32,7 @@ func New(o load.Options) (load.Destination, error) {
 		return nil, err
 	}
 	if len(settings.Enabled()) == 0 {
-		return nil, objstore.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings",
+		return nil, objstore.Invalidf("connection string %q has no target for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings",
 			o.Connection.Name)
 	}
 	for _, config := range settings.Enabled() {

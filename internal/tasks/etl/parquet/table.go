@@ -94,7 +94,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		t := tables[name]
 		if len(t.columns) > columnsMax {
 			return nil, &load.RefusedError{
-				Err: fmt.Errorf("table %s would have %d columns, and the limit is %d: put such members into an object, which becomes one column",
+				Err: fmt.Errorf("table %s would have %d columns, and the limit is %d: put such properties into an object, which becomes one column",
 					name, len(t.columns), columnsMax),
 			}
 		}
@@ -177,14 +177,14 @@ func (t *table) add(folder string, r row) error {
 func (t *table) observeField(name string, r row, k kind, isExact bool) error {
 	if blob, ok := r.Blobs[name]; ok {
 		if k = kindBinary; blob.Size > blobBytesMax {
-			return fmt.Errorf("attachment %q has %d bytes, and a column takes %d at most", blob.Name, blob.Size, blobBytesMax)
+			return fmt.Errorf("attachment %q has %d bytes, and a column holds %d at most", blob.Name, blob.Size, blobBytesMax)
 		}
 	}
 	switch {
 	case k == kindNull || t.isReserved(name):
 		return nil
 	case name == "":
-		return errors.New("a member has an empty name, which a column cannot have")
+		return errors.New("a property has an empty name, which a column cannot have")
 	case t.columns[name] == nil:
 		name = strings.Clone(name)
 		t.columns[name] = &column{name: name}

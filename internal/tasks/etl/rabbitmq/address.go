@@ -67,7 +67,7 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 // such as "queue".
 func checkNameLength(kind, name string) error {
 	if len(name) > nameBytesMax {
-		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", kind, name, len(name), nameBytesMax)
+		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ allows %d", kind, name, len(name), nameBytesMax)
 	}
 	return nil
 }

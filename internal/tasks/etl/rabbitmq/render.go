@@ -39,7 +39,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 
 func checkSize(e *cloudevent.Event, limit int) error {
 	if len(e.Body) > limit {
-		return fmt.Errorf("the message has %d bytes, and RabbitMQ takes %d: send less, or raise its max_message_size", len(e.Body), limit)
+		return fmt.Errorf("the message has %d bytes, and RabbitMQ allows %d: send less, or raise its max_message_size", len(e.Body), limit)
 	}
 	return nil
 }

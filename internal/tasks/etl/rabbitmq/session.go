@@ -62,7 +62,7 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	return s, nil
 }
 
-var errNoResponse = errors.New("no answer from RabbitMQ")
+var errNoResponse = errors.New("no response from RabbitMQ")
 
 // withTimeout runs work, and closes the socket if work does not finish within timeout or ctx ends.
 // The AMQP library does not support contexts.

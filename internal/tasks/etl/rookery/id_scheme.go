@@ -78,7 +78,7 @@ func idProblem(id string) string {
 	case len(id) > idBytesMax:
 		return fmt.Sprintf("has %d bytes, and the limit is %d", len(id), idBytesMax)
 	case strings.HasSuffix(id, "/") || strings.HasSuffix(id, "|"):
-		return "ends with / or |, so the destination would make a new document each time"
+		return "ends with / or |, so the destination would create a new document each time"
 	case docrow.IDProblem(id) != "":
 		return "is refused: " + docrow.IDProblem(id)
 	}

@@ -20,7 +20,7 @@ import (
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	rendered, ok := r.(*commands)
 	if !ok || d.node == "" {
-		return errors.New("the destination was not begun, or has not rendered the batch")
+		return errors.New("Load was called before Begin, or with a batch that this destination has not rendered")
 	}
 	timeout := defaultLoadTimeout
 	if seconds := d.options.Definition.LoadRequestTimeoutInSec; seconds != nil && *seconds > 0 {

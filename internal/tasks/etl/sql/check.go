@@ -43,7 +43,7 @@ func (c *checker) run(ctx context.Context) error {
 	}
 	rows, err := c.session.Query(ctx, c.dialect.Version)
 	if err != nil || len(rows) != 1 || len(rows[0]) != 2 {
-		return fmt.Errorf("ask for the version: %w", cmp.Or(err, errors.New("the answer has another form")))
+		return fmt.Errorf("query the version: %w", cmp.Or(err, errors.New("unexpected result")))
 	}
 	c.report.Reachable, c.report.Server, c.account = true, rows[0][0], rows[0][1]
 	hasPositionTable, err := c.checkPositionTable(ctx)

@@ -54,7 +54,7 @@ func (d *destination) connect(ctx context.Context) error {
 		connectCtx, cancel := context.WithTimeout(ctx, d.settings.ConnectTimeout)
 		s, err := d.dialect.Connect(connectCtx, address)
 		if err != nil && connectCtx.Err() != nil && ctx.Err() == nil {
-			err = fmt.Errorf("no answer within %v", d.settings.ConnectTimeout)
+			err = fmt.Errorf("no response within %v", d.settings.ConnectTimeout)
 		}
 		if cancel(); err == nil {
 			d.session = timeoutSession{s, d.settings.CommandTimeout}
@@ -103,7 +103,7 @@ func (t timeoutSession) withTimeout(ctx context.Context, run func(context.Contex
 	err := run(timeoutCtx)
 	if err != nil && timeoutCtx.Err() != nil && ctx.Err() == nil {
 		return &load.BusyError{
-			Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.timeout),
+			Err: fmt.Errorf("no response within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.timeout),
 		}
 	}
 	return err

@@ -155,7 +155,7 @@ func (s *DriverSession) argument(rowIndex int, c Column, v Value) (_ any, err er
 	switch {
 	case s.ValueBytesMax > 0 && len(text) > s.ValueBytesMax:
 		return nil, &RowError{
-			rowIndex, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text),
+			rowIndex, fmt.Errorf("column %q: the value has %d bytes, and the server allows %d: %s", c.Name, len(text),
 				s.ValueBytesMax, s.ValueLimitHint),
 		}
 	case c.Kind == Binary:

@@ -160,7 +160,7 @@ func (d *destination) savePosition(ctx context.Context, checkpoint load.Checkpoi
 		}
 	}
 	if err == nil {
-		err = errors.New("the task's row is not as the last batch left it")
+		err = errors.New("the task's row has changed since the last batch")
 	}
 	return &bookkeepingError{fmt.Errorf("save the position in %s: %w", PositionTable, err)}
 }
@@ -184,7 +184,7 @@ func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ l
 	if !hasPositionTable {
 		unprotected = slices.Clone(d.catalog.used)
 		notes = append(notes, "The account may not create the table "+PositionTable+
-			", so a batch can be sent twice and a former owner is not shut out. "+
+			", so a batch can be sent twice and a former owner is not fenced. "+
 			"Create it, grant SELECT, INSERT and UPDATE on it, then pause and resume the task: "+d.dialect.CreatePosition+";")
 	}
 	if d.dialect.NonTransactionalEngine != nil {

@@ -62,7 +62,7 @@ func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	check(baseConnectionString+"Encrypt=Strict;TrustServerCertificate=True", "[db:1433]  u  verify-full")
 	check("Server=db;Trusted_Connection=True", "does not log in as itself")
 	check(baseConnectionString+"Authentication=Active Directory Managed Identity", "Entra ID is not supported")
-	check(baseConnectionString+`Server=np:\\.\pipe\sql`, "another protocol")
+	check(baseConnectionString+`Server=np:\\.\pipe\sql`, "other than TCP")
 	check(baseConnectionString+`Server=(localdb)\v11`, "sockets and pipes")
 	check(baseConnectionString+"AttachDbFilename=a.mdf", "cannot use files")
 	o.Connection.FactoryName = "System.Data.SqlClient"

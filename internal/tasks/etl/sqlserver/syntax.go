@@ -63,7 +63,7 @@ func parseDataSource(text, portSetting string) (sql.Address, error) {
 	case "tcp":
 		text = rest
 	case "np", "lpc", "admin":
-		return sql.Address{}, connection.Invalidf("Server asks for another protocol than TCP, which is not supported")
+		return sql.Address{}, connection.Invalidf("Server specifies a protocol other than TCP, which is not supported")
 	}
 	text, explicitPort, _ := strings.Cut(text, ",")
 	host, instance, _ := strings.Cut(text, `\`)

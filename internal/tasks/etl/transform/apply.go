@@ -100,7 +100,7 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 		return Result{}, errorf("the document is not JSON: %v", err)
 	}
 	if doc.Root().Kind() != jsondoc.Object {
-		return Result{}, errorf("a document is a JSON object")
+		return Result{}, errorf("a document must be a JSON object")
 	}
 	metadata, _ := doc.Root().Field(docrow.MetadataName)
 	id, _ := metadata.Field("@id")

@@ -43,7 +43,7 @@ func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 	check(sqlDef, "loadToOrders({}); for (;;);", failed+"script stopped: over the limit on steps of 1000000 steps")
 	check(kafkaDef, "loadToA({}, 'key')", failed+"script, line 1, column 8: only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
 	check(kafkaDef, "loadToA({}, {Key: 1})",
-		failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
+		failed+`script, line 1, column 8: a message has no attribute "Key": the attributes are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
 	check(ravenDef, "loadToOrders({}); loadToorders({})",
 		failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
 
@@ -121,5 +121,5 @@ func TestApplyDocument_TransformsUnstoredDocument(t *testing.T) {
 	check(`{"a":1,"@metadata":{"@id":"o","@collection":"orders"}}`, false, `=o Orders{"a":1,"id":"o","file":null}`)
 	check(`{"@metadata":{"@id":"o"}}`, true, "-o")
 	check(`{"@metadata":{"@collection":"Users"}}`, false, "skipped")
-	check(`[]`, false, "a document is a JSON object")
+	check(`[]`, false, "a document must be a JSON object")
 }

@@ -72,13 +72,13 @@ func (t *Transformer) checkBehavior(function javascript.Token, b behavior) error
 		return t.errorAt(function, "the transform does not read the collection %s%s", b.collection,
 			didYouMean(b.collection, t.transform.Collections...))
 	case b.kind == deleteBehavior && !t.sendsDeletes():
-		return t.errorAt(function, "%s has no use: this task sends no deletes", function.Text)
+		return t.errorAt(function, "%s has no effect: this task sends no deletes", function.Text)
 	case b.kind == deleteBehavior:
 	case !t.isRaven():
 		return t.errorAt(function, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes",
 			function.Text, connection.Raven)
 	case t.transform.Revisions:
-		return t.errorAt(function, "%s does not go with Revisions", function.Text)
+		return t.errorAt(function, "%s cannot be combined with Revisions", function.Text)
 	case b.collection != "" && !slices.ContainsFunc(t.targets, isCollection):
 		return t.errorAt(function, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()",
 			function.Text, b.collection)

@@ -116,7 +116,7 @@ func (t *Transformer) globals() (names []string, err error) {
 func (t *Transformer) resolveTargets(info *scriptInfo) error {
 	if t.anyTarget = info.computedTarget != nil; t.anyTarget && t.isRaven() {
 		return t.errorAt(*info.computedTarget,
-			"the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
+			"the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete the output of a document")
 	}
 	if len(info.targets) == 0 && !t.anyTarget {
 		return t.errorAt(javascript.Token{},

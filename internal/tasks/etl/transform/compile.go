@@ -84,7 +84,7 @@ func (t *Transformer) prepare() error {
 func (t *Transformer) prepareWithoutScript() error {
 	t.targets, t.anyTarget = t.transform.Collections, t.transform.ApplyToAllDocuments
 	if _, property := t.declaredTargets(); property != "" && t.anyTarget {
-		return errorf("without a script each collection needs its entry in %s: name the collections in the place of ApplyToAllDocuments",
+		return errorf("without a script each collection needs its entry in %s: name the collections instead of ApplyToAllDocuments",
 			property)
 	}
 	for _, name := range t.targets {

@@ -64,7 +64,7 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 		return errorf("loadTo() takes an object, not %s", withArticle(kind))
 	}
 	if len(r.outputRows) == rowsMax {
-		return errorf("a document can become at most %d rows", rowsMax)
+		return errorf("a document can produce at most %d rows", rowsMax)
 	}
 	if r.transformer.isRaven() && strings.EqualFold(target, r.feedRow.Collection) && r.sourceIDRow() != nil {
 		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection",
@@ -82,7 +82,7 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 		body = r.parsed
 	}
 	if r.bodyBytes += len(body.Text()); r.bodyBytes > outputBytesMax && r.transformer.program != nil {
-		return errorf("a document can become at most %d MiB of JSON", outputBytesMax>>20)
+		return errorf("a document can produce at most %d MiB of JSON", outputBytesMax>>20)
 	}
 	row.Body = slices.Clone(body)
 	r.outputRows = append(r.outputRows, row)
@@ -149,14 +149,14 @@ var attributeNames = []string{"Id", "Type", "Source", "PartitionKey", "DataSchem
 
 func setAttributes(a *load.Attributes, attributes jsondoc.Value) (err error) {
 	if attributes.Kind() != jsondoc.Object {
-		return errorf("the attributes of a message are an object, not %s", withArticle(attributes.Kind()))
+		return errorf("the attributes of a message must be an object, not %s", withArticle(attributes.Kind()))
 	}
 	fields := []*string{&a.ID, &a.Type, &a.Source, &a.PartitionKey, &a.DataSchema, &a.Subject}
 	for name, v := range attributes.Fields() {
 		text, isScalar := scalarString(v)
 		switch i := slices.IndexFunc(attributeNames, func(known string) bool { return strings.EqualFold(known, name) }); {
 		case i < 0:
-			return errorf("a message has no attribute %q: there are %s", name, strings.Join(attributeNames, ", "))
+			return errorf("a message has no attribute %q: the attributes are %s", name, strings.Join(attributeNames, ", "))
 		case v.IsNull():
 		case i == len(fields):
 			if a.Time, err = parseTime(v); err != nil {

@@ -189,7 +189,7 @@ func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.outputRows)) || len(c.args) < 2 || len(c.args) > 3 {
-		return errorf("%s() takes what load%s() returns, and before that another name if you like", c.name, c.name[len("add"):])
+		return errorf("%s() takes the result of load%s(), optionally preceded by a new name", c.name, c.name[len("add"):])
 	}
 	row, arg, name := &r.outputRows[i], c.arg(len(c.args)-1), ""
 	if len(c.args) == 3 {
@@ -218,7 +218,7 @@ func (r *run) callAddFunction(c hostCall) (err error) {
 		}
 		row.Series = append(row.Series, added)
 	default:
-		return errorf("%s() takes what load%s() returns", c.name, c.name[len("add"):])
+		return errorf("%s() takes the result of load%s()", c.name, c.name[len("add"):])
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (r *run) resolveMarker(v jsondoc.Value) loadedExtension {
 // drops the metadata unless the destination is a document database.
 func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMarkers bool) (_ []byte, err error) {
 	if _, ok := body.Field(marker); ok {
-		return dst, errorf("loadTo() takes an object with members: write {Name: ...} around this")
+		return dst, errorf("loadTo() takes an object with properties: write {Name: ...} around this")
 	}
 	dst = append(dst, '{')
 	start := len(dst)
@@ -84,7 +84,7 @@ func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]
 		sizeValue, _ := v.Field("Size")
 		size, ok := sizeValue.Int64()
 		if !ok || size == 0 || size < -1 || size > 1<<30 {
-			return dst, errorf("the size of %s() for %s is a whole number above 0, or -1 for no limit", kind, name.Raw())
+			return dst, errorf("the size of %s() for %s must be a positive integer, or -1 for no limit", kind, name.Raw())
 		}
 		if row.Types == nil {
 			row.Types = map[string]load.ColumnType{}
@@ -124,7 +124,7 @@ func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) 
 // varchar() or nvarchar().
 func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 	if len(dst) > outputBytesMax {
-		return dst, errorf("a document can become at most %d MiB of JSON", outputBytesMax>>20)
+		return dst, errorf("a document can produce at most %d MiB of JSON", outputBytesMax>>20)
 	}
 	switch loaded := r.resolveMarker(v); {
 	case loaded.attachment != nil:
@@ -143,7 +143,7 @@ func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 
 func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
 	if int64(len(dst))+a.Size/3*4 > outputBytesMax {
-		return dst, errorf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name,
+		return dst, errorf("the attachment %q has %d bytes, and a document can produce at most %d MiB of JSON", a.Name,
 			a.Size, outputBytesMax>>20)
 	}
 	content, err := a.Open()

@@ -121,7 +121,7 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 	case err != nil:
 		return nil, err
 	case resp.Body == nil:
-		return nil, errors.New("the answer has no content")
+		return nil, errors.New("the response has no content")
 	}
 	return transport.RangeReader(resp.Body, deref(resp.ContentRange), from, length)
 }
@@ -137,7 +137,7 @@ func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[objstore.
 			var page container.ListBlobsFlatResponse
 			err := c.do(ctx, "list", "", func(client *container.Client) (err error) {
 				if page, err = client.NewListBlobsFlatPager(options).NextPage(ctx); err == nil && page.Segment == nil {
-					return errors.New("the answer is not a list of blobs")
+					return errors.New("the response is not a list of blobs")
 				}
 				return err
 			})

@@ -44,7 +44,7 @@ func (r Response) Header() string {
 // parseResponse decodes the value of ResponseHeader. ok is false if the value is malformed, has no
 // database ID, or has an ID, tag or reason that is too long (see textBytesMax).
 //
-// It keeps at most LearnedMax addresses, and drops those that are malformed or have a scheme other
+// It keeps at most LearnedMax addresses, and drops any that are malformed or have a scheme other
 // than the request's, so that a response cannot downgrade the connection.
 func parseResponse(header, scheme string) (resp Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)

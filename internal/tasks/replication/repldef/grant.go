@@ -34,6 +34,6 @@ func (h Hub) Grant(r Rights, requested Mode) (Mode, error) {
 			requested, h.Mode)
 	}
 	return 0, fault.Errorf(fault.Forbidden,
-		"the sink has the mode %s, and its access allows %s: give it paths or rights for that direction",
+		"the sink has the mode %s, and its access allows %s: give it paths or permissions for that direction",
 		requested, r.Mode)
 }
