@@ -24,5 +24,5 @@ func Example() {
 	fmt.Println(err)
 	// Output:
 	// 44 orders/830-A <nil>
-	// this is no masked id
+	// not a valid masked ID
 }

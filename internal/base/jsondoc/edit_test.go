@@ -67,7 +67,7 @@ func TestSet_RejectsInvalidInput(t *testing.T) {
 		}
 	}
 	wantError(`{"a":1}`, "a", `[1,]`, `line 1, column 4: expected a value, found "]" (remove the comma before it)`)
-	wantError(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: found a JSON number, not an object or array`)
+	wantError(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: the parent is a number, not an object or array`)
 	wantError(`{"a":[1]}`, "a.2", `1`, `path ["a" "2"], part 2: invalid array index: the array has length 1`)
 	wantError(`{"a":[1]}`, "a.x", `1`, `path ["a" "x"], part 2: invalid array index: the array has length 1`)
 	wantError(`{"a":[1]}`, "a.-1", `1`, `path ["a" "-1"], part 2: invalid array index: the array has length 1`)

@@ -92,7 +92,7 @@ func TestApply_ReportsFailedTestsAndInvalidPatches(t *testing.T) {
 	wantError(fault.Invalid, `no "-"`, `[{"op":"replace","path":"/list/-","value":1}]`)
 	wantError(fault.Invalid, "into itself", `[{"op":"move","from":"/list","path":"/list/0"}]`)
 	wantError(fault.Invalid, "cannot be removed", `[{"op":"remove","path":""}]`)
-	wantError(fault.Invalid, "string above", `[{"op":"add","path":"/foo/a","value":1}]`)
+	wantError(fault.Invalid, "parent is a string", `[{"op":"add","path":"/foo/a","value":1}]`)
 	wantError(fault.Invalid, "begin with /", `[{"op":"remove","path":"foo"}]`)
 	wantError(fault.Invalid, `"value" is missing`, `[{"op":"add","path":"/foo"}]`)
 	wantError(fault.Invalid, `"from" is missing`, `[{"op":"copy","path":"/foo"}]`)

@@ -56,7 +56,7 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 	wantError("watch-document-counters", "", nil, "Param is missing")
 	wantError("watch-document-counter", "a", []string{"a"}, "Params")
 	wantError("watch-document-timeseries", "a", []string{"a", ""}, "Params")
-	wantError("watch-operation", "x", nil, "number")
+	wantError("watch-operation", "x", nil, "operation ID")
 	wantError("watch-doc", strings.Repeat("x", 513), nil, "512")
 	wantError("watch-document-counter", "", []string{strings.Repeat("x", 513), "a"}, "512")
 	if c, err := changes.ParseCommand(1, "", "", nil); err != nil || !c.End || c.Watch.Kind != changes.Topology {

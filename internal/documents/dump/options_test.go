@@ -61,7 +61,7 @@ func TestParseOptions_RejectsInvalidOptions(t *testing.T) {
 	wantError(`{`, "line 1")
 	wantError(`{"OperateOnTypes":"Documents,documents"}`, `unknown item type "documents"`)
 	wantError(`{"OperateOnTypes":["Documents"]}`, "option OperateOnTypes: a string was expected, but found an array")
-	wantError(`{"OperateOnDatabaseRecordType":["X"]}`, `no part "X"`)
+	wantError(`{"OperateOnDatabaseRecordType":["X"]}`, `record part "X"`)
 	wantError(`{"OperateOnDatabaseRecordType":7}`, "an array of strings was expected, but found a number")
 	wantError(`{"Collections":[1]}`, "but it contains a number")
 	wantError(`{"IncludeExpired":"true"}`, "true or false was expected")

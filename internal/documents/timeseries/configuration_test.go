@@ -113,7 +113,7 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	checkNormalize(newConfiguration(noRawPolicy, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
 	checkNormalize(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
 	checkNormalize(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
-		"must have 'rawpolicy'")
+		"must be named 'rawpolicy'")
 	checkNormalize(newConfiguration(noRawPolicy, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
 	// Valid configurations, for which the expected error text is empty.
 	checkNormalize(newConfiguration(months(1), policy("By27Days", unlimited, days(27))), "")

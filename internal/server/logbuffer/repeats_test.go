@@ -25,7 +25,7 @@ func TestHandler_CountsRepeatedWarnings(t *testing.T) {
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		synctest.Wait()
 		text := out.String()
-		if n := strings.Count(text, "make journal"); n != 4 || !strings.Contains(text, `create journal 999: no space left" repeated=997`) {
+		if n := strings.Count(text, "create journal"); n != 4 || !strings.Contains(text, `create journal 999: no space left" repeated=997`) {
 			t.Errorf("logged %d lines, want 3 and a summary with repeated=997:\n%s", n, text[max(0, len(text)-1000):])
 		}
 		if !strings.Contains(text, "on fire") || strings.Count(text, "msg=step") != 1000 {

@@ -49,7 +49,7 @@ func TestDocument_ReportsAllErrors(t *testing.T) {
 		Failure: "object", Types: []Type{{Name: "Broken", Definition: "{"}},
 		Groups: []Group{{Routes: []Route{{Pattern: "GET /a", Query: []Param{{"x", "(", ""}}, Responses: []string{"fine"}}}}},
 	})
-	for _, want := range []string{"Broken", "GET /a x", "no status"} {
+	for _, want := range []string{"Broken", "GET /a x", "does not begin with a status"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Document error = %v, want it to mention %s", err, want)
 		}

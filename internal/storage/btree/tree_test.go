@@ -370,7 +370,7 @@ func TestErrors_IncludeDetails(t *testing.T) {
 		}
 	}
 	wantMessage(&btree.KeySizeError{Bytes: 3000}, "3000")
-	wantMessage(&btree.ValueSizeError{Bytes: 7, Want: 8}, "takes 8")
+	wantMessage(&btree.ValueSizeError{Bytes: 7, Want: 8}, "requires 8")
 	wantMessage(&btree.DepthError{Depth: 24}, "24 levels")
 	wantMessage(&btree.CorruptError{Page: 7, Reason: "r"}, "page 7: r")
 	wantMessage(&btree.CorruptError{Reason: "r"}, "tree: r")

@@ -184,8 +184,8 @@ func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 		n.injectFault(loadtest.Hangs, true)
 		n.start()
 		advanceClock(10*time.Minute + time.Millisecond)
-		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
-			t.Errorf(`status = %+v, want a reason ending in "has not answered within 10m0s"`, s)
+		if s := n.status(); !strings.HasSuffix(s.Reason, "has not responded within 10m0s") {
+			t.Errorf(`status = %+v, want a reason ending in "has not responded within 10m0s"`, s)
 		}
 		n.injectFault(loadtest.Late, true)
 		n.start()

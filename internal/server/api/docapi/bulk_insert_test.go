@@ -85,7 +85,7 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 		twoValidPuts+`{"Id":"c","Type":"Counters","Counters":{"DocumentId":"c","Operations":[{"Type":"Increment","CounterName":"n","Delta":1}]}}]`,
 		`commands stored before the error: 2`, "a", "b")
 	wantFailure(400, "BadRequestException", twoValidPuts+putCommandJSON("c"), `closing bracket`, "a", "b", "c")
-	wantFailure(400, "BadRequestException", `{}`, `begins with a bracket`)
+	wantFailure(400, "BadRequestException", `{}`, `must begin with a bracket`)
 }
 
 // The response is sent when the array ends or a command fails, even though the client keeps its
@@ -285,7 +285,7 @@ func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 	n.CheckStorage()
 	n.Want(http.StatusBadRequest, "POST", bulkInsertPath, `[{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":9}abc]`).
 		WantError(t, "BadRequestException",
-			`command 1 of the stream ("a", byte 1): the stream ends in the content behind the command, of which 5 bytes are missing`)
+			`command 1 of the stream ("a", byte 1): the stream ends in the content after the command, of which 5 bytes are missing`)
 	for _, invalid := range []string{
 		`{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":-1}`,
 		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","Appends":[[0,2,1]]}}`, `{"Id":"a","Type":"Counters"}`,

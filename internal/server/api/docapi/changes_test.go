@@ -337,7 +337,7 @@ func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 	wantClosed(`{"CommandId":1,"Command":"watch-doc","Param":null}`, policy, "Param is missing")
 	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a"]}`, policy, "Params")
 	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a",1]}`, policy, "Params")
-	wantClosed(`{"CommandId":1,"Command":"watch-operation","Param":"seven"}`, policy, "number")
+	wantClosed(`{"CommandId":1,"Command":"watch-operation","Param":"seven"}`, policy, "operation ID")
 	wantClosed(`{"CommandId":1,"Command":"watch-doc","Param":"`+strings.Repeat("x", 513)+`"}`, policy, "512")
 	wantClosed(`{"CommandId":"1","Command":"watch-docs"}`, policy, "CommandId")
 	wantClosed(`{"Command":"watch-docs"}`, policy, "CommandId")
@@ -377,7 +377,7 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 }
 
 // A client that does not read blocks no writes. It is disconnected with StatusTryAgainLater, and
-// with a reason that says it has missed changes and must read again.
+// with a reason that says it has missed changes and must read the data again.
 func TestChanges_DisconnectSlowClient(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -394,8 +394,8 @@ func TestChanges_DisconnectSlowClient(t *testing.T) {
 	}
 	n.Put("a", "")
 	fast.wantNotifications("Put a of @empty at A:1")
-	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
-		t.Errorf(`close status = %v, %q, want StatusTryAgainLater and a reason containing "read again"`, status, reason)
+	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read the data again") {
+		t.Errorf(`close status = %v, %q, want StatusTryAgainLater and a reason containing "read the data again"`, status, reason)
 	}
 	for _, m := range slow.received {
 		if strings.HasPrefix(m, "Put a of") {

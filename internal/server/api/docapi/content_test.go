@@ -55,10 +55,10 @@ func TestPutDocument_RejectsInvalidContent(t *testing.T) {
 	wantRejected(parseError, "the text is empty", " \n")
 	wantRejected(parseError, "byte order mark", "\ufeff{}")
 	wantRejected(parseError, "UTF-16", "\xff\xfe{\x00}\x00")
-	wantRejected(parseError, "not UTF-8", "{\"s\":\"\xff\"}")
-	wantRejected(parseError, "not UTF-8", "{\"s\":\"\xed\xa0\x80\"}") // a surrogate outside an escape
+	wantRejected(parseError, "invalid UTF-8", "{\"s\":\"\xff\"}")
+	wantRejected(parseError, "invalid UTF-8", "{\"s\":\"\xed\xa0\x80\"}") // a surrogate outside an escape
 	wantRejected(parseError, `line 2, column 2: property "a" appears twice`, "{\"a\":1,\n \"a\":2}")
-	wantRejected(parseError, "128 deep", `{"a":`+strings.Repeat(`[`, 128)+"1"+strings.Repeat(`]`, 128)+`}`)
+	wantRejected(parseError, "128 levels deep", `{"a":`+strings.Repeat(`[`, 128)+"1"+strings.Repeat(`]`, 128)+`}`)
 	wantRejected(parseError, "1e400", `{"n":1e400}`)
 	wantRejected(parseError, "line 1", `{"n":01}`)
 	wantRejected(parseError, "line 1", `{"n":+1}`)
@@ -66,7 +66,7 @@ func TestPutDocument_RejectsInvalidContent(t *testing.T) {
 	wantRejected(parseError, "line 1", `{"a":1,}`)
 	wantRejected(parseError, "line 1", `{'a':1}`)
 	wantRejected(parseError, "line 1", `{"a":"`+"\n"+`"}`)
-	wantRejected(parseError, "cut off", `{"a":1`)
+	wantRejected(parseError, "truncated", `{"a":1`)
 	wantRejected(parseError, "nothing after", `{} {}`)
 	wantRejected(badRequest, "object", `[1]`)
 	wantRejected(badRequest, "object", `null`)

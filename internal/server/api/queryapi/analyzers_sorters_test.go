@@ -168,7 +168,7 @@ func TestAnalyzers_DryRunReturnsTerms(t *testing.T) {
 	wantTerms(folded, "Der Bär, müde", `{"Terms":["bar","mude"],"Truncated":false}`)
 	wantTerms(folded, "", `{"Terms":[],"Truncated":false}`)
 	wantTerms(folded, strings.Repeat("a ", 1001), `{"Terms":[`+strings.Repeat(`"a",`, 999)+`"a"],"Truncated":true}`)
-	postDryRun(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").WantError(t, "AnalyzerCompilationException", `no tokenizer "Words"`)
+	postDryRun(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").WantError(t, "AnalyzerCompilationException", `unknown tokenizer "Words"`)
 	postDryRun(http.StatusBadRequest, "", "a").WantError(t, "BadRequestException", "property Code")
 	postDryRun(http.StatusBadRequest, folded, strings.Repeat("a", 64<<10+1)).WantError(t, "BadRequestException", "64 KiB")
 }

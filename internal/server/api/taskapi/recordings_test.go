@@ -70,7 +70,7 @@ func TestRecordings_RejectInvalidRequests(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", transactionsPath+"/start-recording", `{"File":"a"}`)
 	wantRejected(transactionsPath+"/start-recording", `{"File":"b"}`, "another recording")
 	wantRejected("/databases/db1/transactions/replay", "", "shorter than the header")
-	wantRejected("/databases/db1/transactions/replay", strings.Repeat("x", 100), "does not begin")
+	wantRejected("/databases/db1/transactions/replay", strings.Repeat("x", 100), "does not start")
 	wantRejected("/databases/db1/transactions/replay", "--x--\r\n", "with a file", "Content-Type", "multipart/form-data; boundary=x")
 	wantRejected("/databases/db1/transactions/replay?operationId=x", "", "operationId")
 }

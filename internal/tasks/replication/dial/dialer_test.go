@@ -122,7 +122,7 @@ func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
 	const noRoute = `{"Type":"Raven.Client.Exceptions.Routing.RouteNotFoundException","Message":"no handler"}`
 	check(`{"FullVersion":"7.1.0"}`, 400, noRoute, "use an ETL task")
 	check(`{"FullVersion":"7.1.0","Product":"Rookery"}`, 400, noRoute, "upgrade it")
-	check(``, 500, `{"Message":"private"}`, "500 Internal Server Error, and not that of a database server")
+	check(``, 500, `{"Message":"private"}`, "500 Internal Server Error, and does not come from a database server")
 	check(``, 302, ``, "302 Found")
 }
 
