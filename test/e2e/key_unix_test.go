@@ -64,7 +64,7 @@ func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 	wantUnavailable("exec sleep 60", "timed out")
 	wantUnavailable("echo not a key", "too few")
 	wantUnavailable("yes", "too many")
-	wantUnavailable("echo "+strings.Repeat("+", 43), "no key")
+	wantUnavailable("echo "+strings.Repeat("+", 43), "not a valid key")
 	wantUnavailable("echo "+strings.Repeat("?", 44), "not base64")
 	wantUnavailable("echo AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "wrapped under master key")
 }

@@ -17,7 +17,8 @@ func TestExchange_SurvivesRollingRestartsOfAllWriters(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(3), env.addGroup(3)
 		forth, back := env.addReplication(x, y), env.addReplication(y, x)
-		for round := range changevector.EpochsMax + 1 {
+		const rounds = changevector.EpochsMax + 2
+		for round := range rounds {
 			for i := range 3 {
 				for _, g := range env.groups {
 					g.stop(g.replicas[i])
@@ -25,13 +26,14 @@ func TestExchange_SurvivesRollingRestartsOfAllWriters(t *testing.T) {
 					g.start(g.replicas[i])
 					g.replicas[i].put(t, "docs/1", fmt.Sprintf(`{"v":"%d-%d"}`, round, g.idBase))
 				}
-				forth.connect(i, i)
 				back.connect(i, i)
+				advanceTime(time.Second) // x resolves the conflict
+				forth.connect(i, i)
 				advanceTime(3 * time.Second)
 				env.disconnectAll()
 			}
 		}
-		env.wantValue("docs/1", fmt.Sprint(changevector.EpochsMax, "-", y.idBase))
+		env.wantValue("docs/1", fmt.Sprint(rounds-1, "-", y.idBase))
 
 		db, longest := x.replicas[0].db, 0
 		must(t, db.View(func(tx *storage.ReadTx) error {

@@ -57,7 +57,7 @@ func printRecovery(out io.Writer, plan cluster.RecoveryPlan, applied bool) {
 	for i, n := range plan.LostNodes {
 		lost[i] = strings.TrimSpace(n.Tag + " " + n.URL)
 	}
-	fmt.Fprintf(out, "node %s, last log entry: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
+	fmt.Fprintf(out, "node %s, last decision: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
 	fmt.Fprintf(out, "entries at the end of the log that may never have been committed: %d (they are kept)\n", plan.UnconfirmedEntries)
 	fmt.Fprintf(out, "nodes that leave the cluster: %s\n", strings.Join(lost, ", "))
 	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(plan.LostDatabases))
