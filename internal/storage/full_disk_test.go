@@ -27,7 +27,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 		}
 	}
 	removeSpares()
-	disk.SetSizeBytesMax(disk.UsedBytes())
+	disk.SetSizeBytesMax(1) // as if another program took all the space that recovery frees
 	env := storagetest.Open(t, disk)
 	last := digests[len(digests)-1]
 	for range 2 {
@@ -78,6 +78,38 @@ func TestOpen_NeedsNoFreeSpace(t *testing.T) {
 		must(t, env.Close())
 		crashed.SetSizeBytesMax(crashed.UsedBytes())
 		disk = crashed
+	}
+}
+
+// A crash can leave every journal in use, so that a new log can start only after a flush and a sync.
+func TestOpen_ReusesReplayedJournalsOnAFullDisk(t *testing.T) {
+	disk := memfs.New()
+	env := storagetest.Open(t, disk)
+	for i := range 2 { // creates the image files of an encrypted environment
+		must(t, errors.Join(put(env, "warm", fmt.Sprint(i)), env.Flush(), env.Sync()))
+	}
+	reader, err := env.Read() // prevents flushes, so that no journal is retired
+	must(t, err)
+	defer reader.Close()
+	for i := 0; env.Stats().Journals.Rotations < 3; i++ {
+		must(t, put(env, "key", fmt.Sprint(i)))
+	}
+	want := envDigest(t, env)
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0)
+	names, err := crashed.List(storagetest.Dir + "/journals")
+	must(t, err)
+	for _, unused := range names[3:] {
+		must(t, crashed.Remove(storagetest.Dir+"/journals/"+unused))
+	}
+	crashed.SetSizeBytesMax(crashed.UsedBytes())
+
+	recovered := storagetest.Open(t, crashed)
+	if envDigest(t, recovered) != want {
+		t.Fatal("the state differs from the last confirmed commit")
+	}
+	must(t, put(recovered, "key", "other"))
+	if envDigest(t, storagetest.Open(t, crashed.AfterCrash(memfs.SyncedOnly, 0))) != envDigest(t, recovered) {
+		t.Error("the state differs after a second crash")
 	}
 }
 

@@ -206,6 +206,9 @@ func (h *holdRegistry) retireReleased() error {
 }
 
 func (h *holdRegistry) retireLocked() error {
+	if h.log == nil { // see Env.createLog
+		return nil
+	}
 	if len(h.active) > 0 {
 		h.enforceLimitLocked()
 	}
@@ -262,15 +265,13 @@ func (h *holdRegistry) reclaim() bool {
 	return err == nil
 }
 
-// reclaimWithoutLog is like reclaim, for when the log could not be created after recovery.
+// reclaimWithoutLog is like reclaim, for when the log could not be created after recovery. It also
+// removes obsolete journals that no hold retains, because only a log can retire them.
 func (h *holdRegistry) reclaimWithoutLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.active) == 0 {
-		return false
-	}
 	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.firstNeeded)
-	if removed > 0 {
+	if removed > 0 && len(h.active) > 0 {
 		h.reportRevokedLocked(h.endLocked(reasonDiskFull, func(*LogHold) bool { return true }))
 	}
 	return removed > 0 && err == nil

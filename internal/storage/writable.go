@@ -10,7 +10,7 @@ import (
 // A recovered environment is readable immediately. Before it accepts writes, it needs a new log,
 // the recovered pages in its data file, and a header that records both, so that a later recovery
 // never reads the old log, whose end the crash may have torn. If the disk is too full for that, the
-// files stay as recovery found them. Every write then retries the initialization, and so does the
+// next recovery finds the same state. Every write then retries the initialization, and so does the
 // flusher periodically.
 
 // tryInitWritable makes a freshly recovered environment writable if possible. It logs a transient
@@ -85,6 +85,18 @@ func (e *Env) createLog() (*journal.Log, error) {
 	opts.LastReplayedJournal = e.lastReplayedJournal
 	log, err := journal.Create(opts, prev)
 	if errors.Is(err, vfs.ErrNoSpace) && e.holds.reclaimWithoutLog() {
+		log, err = journal.Create(opts, prev)
+	}
+	// If every journal has records that recovery needed, a flush and a sync make all but the last
+	// one obsolete. The headers then point to the end of the old log.
+	if errors.Is(err, vfs.ErrNoSpace) && e.lastReplayedJournal > e.headers.firstJournal() {
+		if err := e.flush(); err != nil {
+			return nil, err
+		}
+		if err := e.sync(); err != nil {
+			return nil, err
+		}
+		e.holds.reclaimWithoutLog()
 		log, err = journal.Create(opts, prev)
 	}
 	if err == nil {

@@ -227,7 +227,7 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(2, exchange, "good", large), routedChange(3, exchange, "good", `{}`)),
-		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
+		"allows 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("refusal = %+v, want Loaded false and only change 0 refused", r)
 	}
 	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(4, "computed", "", `{}`)), `exchange "computed" does not exist`)

@@ -51,7 +51,7 @@ func newPool(opts Options) (*pool, error) {
 	}
 	for _, name := range listed.tempFiles {
 		if err := opts.FS.Remove(opts.path(name)); err != nil {
-			return nil, fmt.Errorf("remove half made journal: %w", err)
+			return nil, fmt.Errorf("remove incomplete journal: %w", err)
 		}
 	}
 	p := &pool{opts: opts, files: listed.journals, spares: listed.spares}
