@@ -67,6 +67,8 @@ type model struct {
 	readAt    map[int64]int               // by etag, the trace line at which the cursor read the row
 	latest    map[string]delivery         // latest confirmed delivery of each document
 	trace     []string
+
+	seenFlags map[docVersion]docstore.Flags // the flags of all deliveries of each version
 }
 
 // docVersion identifies a version of a document.
@@ -88,7 +90,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	m := &model{
 		group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docCount: []int{6, 40}[seed%2], readAt: map[int64]int{},
 		latest: map[string]delivery{}, written: map[string]bool{}, handled: map[docVersion]bool{},
-		confirmed: map[docVersion]*feed.Cursor{},
+		confirmed: map[docVersion]*feed.Cursor{}, seenFlags: map[docVersion]docstore.Flags{},
 	}
 	m.source = []feed.Source{
 		{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true},
@@ -262,11 +264,12 @@ func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
 
 func (m *model) readSome(limit int) {
 	for _, row := range m.cursor.read(limit) {
-		m.logf("read %d %v", row.Etag, rowVersion(row))
+		m.logf("read %d %v %v", row.Etag, rowVersion(row), row.Flags)
 		// A row that the replica rewrites under the same vector is delivered again by the same
 		// cursor. A departure may be too, because its vector belongs to a document in another
 		// collection.
-		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
+		m.seenFlags[rowVersion(row)] |= row.Flags // a rewrite may also remove the last counter
+		isRewritten := m.seenFlags[rowVersion(row)]&(docstore.HasCounters|docstore.HasRevisions) != 0
 		if confirmedBy := m.confirmed[rowVersion(row)]; confirmedBy != nil && !(confirmedBy == m.cursor.Cursor && isRewritten) && !m.isDeparture(row) {
 			m.t.Fatalf("%v was confirmed, but delivered again", rowVersion(row))
 		}
