@@ -33,7 +33,20 @@ type destination struct {
 	// Received are reset each time.
 	Rollbacks int `json:",omitempty"`
 	Resent    int `json:",omitempty"` // the value of Rollbacks when the destination last caught up after a rollback
+
+	// A new destination may have been rolled back before this record existed, so that no mark
+	// reveals it. FirstPass tracks the pass that sends it even the changes that it once held.
+	FirstPass passState `json:",omitempty"`
 }
+
+// passState is the state of destination.FirstPass. It only increases.
+type passState int
+
+const (
+	passNotNeeded passState = iota
+	passPending
+	passComplete
+)
 
 // stream records the progress of a destination for one list of paths (see Paths). A new stream
 // begins when the allowed paths change; earlier streams show which changes need not be sent again.
@@ -93,6 +106,9 @@ func (d *destination) merge(other *destination) (changed bool) {
 	}
 	if other.Resent > d.Resent {
 		d.Resent, changed = other.Resent, true
+	}
+	if other.FirstPass > d.FirstPass {
+		d.FirstPass, changed = other.FirstPass, true
 	}
 	if other.Rollbacks < d.Rollbacks {
 		return changed

@@ -89,3 +89,27 @@ func TestExchange_DetectsRollbackOfWholeGroupOnAnyNode(t *testing.T) {
 		})
 	}
 }
+
+// The task back to the rolled-back group is new, so it has no high-water marks to compare.
+func TestExchange_NewTaskReturnsLostWritesOfAllNodes(t *testing.T) {
+	withEnv(t, func(env *testEnv) {
+		x, y := env.addGroup(2), env.addGroup(1)
+		snapshots := []*memfs.FS{x.replicas[0].snapshot(), x.replicas[1].snapshot()}
+		env.addReplication(x, y).connect(0, 0)
+		x.replicas[0].put(env.t, "docs/1", `{"v":"lost"}`)
+		x.replicas[1].put(env.t, "docs/2", `{"v":"lost"}`)
+		x.commitClusterTx(9, x.proposeClusterTx("docs/3", "lost"))
+		env.disconnectAll()
+		x.network.Cut("A")
+		for i, r := range x.replicas {
+			x.rollBack(r, snapshots[i])
+		}
+		x.network.Heal("A")
+		x.commitClusterTx(10, x.proposeClusterTx("docs/4", "new"))
+		env.addReplication(y, x).connect(0, 0)
+		settle()
+		for _, id := range []string{"docs/1", "docs/2", "docs/3"} {
+			env.wantValue(id, "lost")
+		}
+	})
+}

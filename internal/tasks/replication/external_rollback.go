@@ -58,8 +58,17 @@ func (x *exchange) lostWritePredicate() func(changevector.Vector) bool {
 // That is the case if the hello's mark does not cover the mark that the same replica has reported
 // earlier (p.Marks), or if the marks from other links (p.Received) include a lost write. It then
 // counts a rollback and resets the progress of p to the start of the feed.
+//
+// A new destination has no marks yet. If its replica has started an epoch, a rollback cannot be
+// ruled out, so its first pass ignores the holders in change vectors.
 func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
-	if x.remoteHello.Mark == nil || len(p.Streams) == 0 {
+	if x.remoteHello.Mark == nil {
+		return
+	}
+	if len(p.Streams) == 0 {
+		if p.FirstPass == passNotNeeded && x.remoteHello.Writer != x.remoteHello.Replica {
+			p.FirstPass = passPending
+		}
 		return
 	}
 	current, previous := x.parseRemoteMark(*x.remoteHello.Mark), x.parseRemoteMark(p.Marks)
@@ -150,18 +159,26 @@ func mergeMarks(marks *string, text string) bool {
 	return true
 }
 
-// beginResendIfRolledBack prepares the exporter for a destination that was rolled back and has not
-// caught up since, and does nothing for any other destination. Up to the etag last, the reader then
-// sends even the changes that list the destination as a holder, because the destination may have
-// lost them. If it has documents, and tombstones that it needs again have been purged,
-// MissedDeletes is set.
+// beginResendIfRolledBack prepares the exporter for a destination that was or may have been rolled
+// back, and has not caught up since. Up to the etag last, the reader then sends even the changes
+// that list the destination as a holder, because the destination may have lost them. If the
+// rollback is certain, the destination has documents, and tombstones that it needs again have been
+// purged, MissedDeletes is set.
 func (e *exporter) beginResendIfRolledBack(last int64) error {
-	var needed bool
-	e.updatePeer(func(p *peer) { needed = p.Resent < e.rollbacks })
-	if !needed {
+	var isRolledBack, isFirstPass bool
+	e.updatePeer(func(p *peer) {
+		if last == 0 { // An empty database has nothing to send back.
+			p.FirstPass = passComplete
+		}
+		isRolledBack = p.Resent < e.rollbacks
+		isFirstPass = p.FirstPass == passPending
+	})
+	if isRolledBack || isFirstPass {
+		e.reader.resendUpTo = last
+	}
+	if !isRolledBack {
 		return nil
 	}
-	e.reader.resendUpTo = last
 	return e.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		purged, err := e.set.opts.DB.Store().PurgedEtag(tx)
 		if purged > e.reader.at && !e.lastAck.IsEmpty {
@@ -230,7 +247,11 @@ func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 func (e *exporter) endResendIfComplete(safe int64) {
 	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {
 		e.reader.resendUpTo = 0
-		e.updatePeer(func(p *peer) { p.Resent, p.isChanged = max(p.Resent, e.rollbacks), true })
+		e.updatePeer(func(p *peer) {
+			p.Resent = max(p.Resent, e.rollbacks)
+			p.FirstPass = passComplete
+			p.isChanged = true
+		})
 	}
 }
 
