@@ -98,3 +98,36 @@ func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 		release()
 	}
 }
+
+// A client retries a save that got no response, and the retry is refused because of an ordinary
+// write. The first attempt, which had passed that check, reaches the log only afterwards.
+func TestTransact_RefusalAlsoAbortsAnAttemptInFlight(t *testing.T) {
+	t.Parallel()
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashTracking())))
+	db := mustCreate(t, s, "db")
+	data, err := jsondoc.Parse([]byte(`{"v":1}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var vectors []string
+	for range 2 {
+		put := &database.Put{In: docstore.Put{ID: "x", Data: data}}
+		if err := db.Do(t.Context(), put); err != nil {
+			t.Fatal(err)
+		}
+		vectors = append(vectors, put.Out.ChangeVector)
+	}
+	newSave := func() values.Transaction {
+		return values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "x", Document: json.RawMessage(`{"v":2}`)}}}
+	}
+
+	_, _, err = s.ClusterTx().Transact(t.Context(), "request", newSave(), vectors[:1])
+	wantError[*clustertx.StaleDocumentError](t, err, fault.Conflict)
+	if _, err := s.ProposeValues(t.Context(), "request", newSave()); fault.Of(err) != fault.Conflict {
+		t.Errorf("delayed first attempt: got %v, want a conflict", err)
+	}
+	// Another retry reaches a node on which the document is not stale.
+	_, _, err = s.ClusterTx().Transact(t.Context(), "request", newSave(), vectors[1:])
+	wantError[*clustertx.StaleDocumentError](t, err, fault.Conflict)
+	wantSnapshotDocuments(t, s, `{"v":1}`, "")
+}

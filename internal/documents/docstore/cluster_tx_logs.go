@@ -124,6 +124,19 @@ func (c *ClusterTx) commonEntries() changevector.Vector {
 // under the merged change vector. This replica would store the transaction's body under the same
 // vector, and the two would never converge. It therefore adds its own entry, so that its result
 // replaces the other.
+//
+// An unseen timestamp counts only if the document has a transaction from outside the group.
+// Otherwise it comes from an earlier transaction of this log, which every replica applies first.
 func (c *ClusterTx) replacesUnseenTransaction(previous changevector.Vector) bool {
-	return c.Base != nil && !includesWrites(c.commonEntries(), otherLogEntries(previous, c.ID))
+	entries := otherLogEntries(previous, c.ID)
+	if !hasForeignClusterTx(previous) {
+		entries = slices.DeleteFunc(entries, IsTimestamp)
+	}
+	return c.Base != nil && !includesWrites(c.commonEntries(), entries)
+}
+
+// hasForeignClusterTx reports whether v has a cluster-wide transaction that was received from
+// outside the group.
+func hasForeignClusterTx(v changevector.Vector) bool {
+	return slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag == changevector.ForeignRaftTag && !IsTimestamp(e) })
 }

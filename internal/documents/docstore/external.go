@@ -114,7 +114,8 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // clusterTxRanks returns values that order two change vectors by their cluster-wide transactions.
 // The log indexes of different clusters cannot be compared, but their sum grows with each
 // transaction and is the same in all groups. The sum includes the timestamp of the last transaction,
-// if it has one, so the later of two such transactions normally wins.
+// if it has one, so the later of two such transactions normally wins. Timestamps are ignored if
+// neither vector has a transaction from outside the group, because the indexes are then exact.
 //
 // A restored database also has indexes of two logs, and the original's may be higher. But builds
 // before cluster version 6 compare only the highest index, and all replicas must pick the same
@@ -123,8 +124,11 @@ func (s *Store) clusterTxRanks(a, b changevector.Vector) (rankA, rankB int64) {
 	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.CompareForeignRaftIndexes) {
 		return highestClusterTxIndex(a), highestClusterTxIndex(b)
 	}
-	isNotClusterTx := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }
-	return slices.DeleteFunc(a.Version(), isNotClusterTx).Sum(), slices.DeleteFunc(b.Version(), isNotClusterTx).Sum()
+	useTimestamps := hasForeignClusterTx(a) || hasForeignClusterTx(b)
+	isIgnored := func(e changevector.Entry) bool {
+		return e.Tag != changevector.ForeignRaftTag || IsTimestamp(e) && !useTimestamps
+	}
+	return slices.DeleteFunc(a.Version(), isIgnored).Sum(), slices.DeleteFunc(b.Version(), isIgnored).Sum()
 }
 
 // isSameVersion reports whether two change vectors, given as text, contain the same writes.

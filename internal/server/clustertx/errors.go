@@ -10,12 +10,15 @@ import (
 // write changed a document after the caller read it.
 type StaleDocumentError struct {
 	ID               string
-	Expected, Actual string // expected and current change vectors
+	Expected, Actual string // change vectors; both are empty if another attempt of the request was refused
 }
 
 func (e *StaleDocumentError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *StaleDocumentError) Error() string {
+	if e.Expected == "" {
+		return fmt.Sprintf("document %q has changed since it was loaded: nothing was written; reload the document and retry", e.ID)
+	}
 	return fmt.Sprintf("document %q has change vector %q, but the cluster-wide transaction expected %q: nothing was written; reload the document and retry",
 		e.ID, e.Actual, e.Expected)
 }

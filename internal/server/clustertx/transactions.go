@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -36,19 +38,7 @@ func (s *Service) Transact(
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	err := s.checkLogIsCurrent(ctx, &cmd)
-	if err == nil {
-		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
-	}
-	if err != nil {
-		if err := s.rejectUnlessRetry(ctx, requestID, err); err != nil {
-			return cluster.Result{}, nil, err
-		}
-	}
-	if err := s.setBaseVectors(ctx, &cmd, loadedVectors); err != nil {
-		return cluster.Result{}, nil, err
-	}
-	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
+	result, err := s.propose(ctx, requestID, cmd, loadedVectors)
 	if err != nil {
 		return result, nil, err
 	}
@@ -67,6 +57,43 @@ func (s *Service) Transact(
 			result.Index, cmd.Name, err)
 	}
 	return result, db, err
+}
+
+// abortGuard is an index that no atomic guard can have. A transaction that expects it conflicts.
+const abortGuard = math.MaxInt64
+
+// propose checks a transaction against this node's replica, and commits it to the log. A retry gets
+// the result that the log has recorded for requestID, whatever has happened to the documents since.
+//
+// If a document is stale, an earlier attempt of the same request may have passed this check on
+// another node, and may still be on its way to the log. A local refusal would then be false. So
+// propose commits the transaction with abortGuard, and the attempt that reaches the log first
+// decides the result of all attempts.
+func (s *Service) propose(ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string) (cluster.Result, error) {
+	err := s.checkLogIsCurrent(ctx, &cmd)
+	if err == nil {
+		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
+	}
+	stale, isStale := errors.AsType[*StaleDocumentError](err)
+	if isStale && requestID != "" {
+		i := slices.IndexFunc(cmd.Documents, func(w values.DocumentWrite) bool { return w.ID == stale.ID })
+		cmd.Documents[i].Guard, cmd.Documents[i].AnyGuard = abortGuard, false
+	} else if err != nil && !s.cluster.HasRequestResult(requestID) {
+		return cluster.Result{}, err
+	}
+	if err := s.setBaseVectors(ctx, &cmd, loadedVectors); err != nil {
+		return cluster.Result{}, err
+	}
+
+	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
+	conflict, isConflict := errors.AsType[*values.TransactionConflictError](err)
+	switch {
+	case isConflict && isStale:
+		return cluster.Result{}, stale
+	case isConflict && conflict.ID != "" && conflict.Expected == abortGuard:
+		return cluster.Result{}, &StaleDocumentError{ID: conflict.ID}
+	}
+	return result, err
 }
 
 // checkLogIsCurrent rejects a transaction if the database has applied a higher Raft index than the
@@ -137,25 +164,6 @@ func (s *Service) setBaseVectors(ctx context.Context, cmd *values.Transaction, l
 		}
 		return nil
 	})
-}
-
-// rejectUnlessRetry is called when this node has found a reason not to propose a transaction, and
-// normally returns that error, the argument rejection. It returns nil if the cluster already has a
-// result for requestID: a retry gets the original result, whatever has happened to the documents
-// since.
-func (s *Service) rejectUnlessRetry(ctx context.Context, requestID string, rejection error) error {
-	if _, stale := errors.AsType[*StaleDocumentError](rejection); stale && requestID != "" && !s.cluster.HasRequestResult(requestID) {
-		// The change that makes the document look stale may be the first attempt of this very
-		// request, because replicated documents can arrive before their log entry. Catch up with
-		// the log to find out.
-		if err := s.cluster.Barrier(ctx); err != nil {
-			return err
-		}
-	}
-	if s.cluster.HasRequestResult(requestID) {
-		return nil
-	}
-	return rejection
 }
 
 // DatabaseAt returns an open database once it has the documents of all cluster-wide transactions up
