@@ -176,12 +176,10 @@ func (r *changeRun) run(ctx context.Context) error {
 	for range changeWorkers {
 		workers.Go(func() {
 			for ids := range batches {
-				processed, err := r.write(ctx, ids)
-				if err != nil {
+				if err := r.write(ctx, ids); err != nil {
 					stop(err)
 					return
 				}
-				r.report(Progress{Processed: processed, Total: r.matches.count})
 			}
 		})
 	}
@@ -265,15 +263,15 @@ func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
 	}
 }
 
-// write changes a batch of documents in one transaction, and returns the total number processed so
-// far.
-func (r *changeRun) write(ctx context.Context, ids []string) (processed int64, err error) {
+// write changes a batch of documents in one transaction, and reports the progress. It reports
+// under the lock, so that the count never decreases.
+func (r *changeRun) write(ctx context.Context, ids []string) error {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}
 	for i, id := range ids {
 		batch.Commands[i] = r.command(id)
 	}
 	if err := r.query.Source.DB.Do(ctx, batch); err != nil {
-		return 0, err
+		return err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -283,7 +281,8 @@ func (r *changeRun) write(ctx context.Context, ids []string) (processed int64, e
 			r.OnChanged(newChangeResult(c))
 		}
 	}
-	return r.processedCount, nil
+	r.report(Progress{Processed: r.processedCount, Total: r.matches.count})
+	return nil
 }
 
 func newChangeResult(c database.Command) ChangeResult {

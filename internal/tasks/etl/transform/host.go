@@ -138,8 +138,11 @@ func (r *run) callDocumentFunction(c hostCall) (_ script.Value, err error) {
 
 func metadataValue(doc *docstore.Document) (script.Value, error) {
 	all, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
+	if err != nil {
+		return nullValue(err)
+	}
 	metadata, _ := all.Root().Field(docrow.MetadataName)
-	return script.Value{Doc: metadata.Doc()}, err
+	return script.Value{Doc: metadata.Doc()}, nil
 }
 
 // callExtensionFunction implements the functions that take the name of an attachment, a counter or
