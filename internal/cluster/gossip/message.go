@@ -33,7 +33,7 @@ func (v version) isNewerThan(other version) bool {
 	return v.generation > other.generation || v.generation == other.generation && v.counter > other.counter
 }
 
-// digestEntry names the version that the sender has of one node's status.
+// digestEntry identifies the sender's version of one node's status.
 type digestEntry struct {
 	// id is the Raft ID of the node that published the status.
 	id uint64
@@ -103,7 +103,7 @@ func decodeMessage(b []byte) (m message, err error) {
 	for n := r.count(digestEntryBytesMin + 2); n > 0 && !r.truncated; n-- {
 		u := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
 		if u.payload = r.take(r.count(1)); len(u.payload) > PayloadBytesMax {
-			return message{}, &MessageError{Reason: fmt.Sprintf("a string has %d bytes", len(u.payload))}
+			return message{}, &MessageError{Reason: fmt.Sprintf("a payload of %d bytes is too large", len(u.payload))}
 		}
 		m.updates = append(m.updates, u)
 	}

@@ -39,10 +39,10 @@ func TestDecodeMessage_RejectsMalformedInput(t *testing.T) {
 }
 
 // Any input either fails to decode or survives a round trip, and a table handles it without a
-// panic. The second seed claims to have 2^32-1 digest entries.
+// panic.
 func FuzzDecodeMessage(f *testing.F) {
 	f.Add(sampleMessage())
-	f.Add([]byte{1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f, 0})
+	f.Add([]byte{1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f, 0}) // claims 2^32-1 digest entries
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := decodeMessage(data)
 		if err != nil {

@@ -17,7 +17,7 @@ type Record struct {
 	Started   time.Time
 	Version   string // product version
 	Problems  []Problem
-	Unreached []string `json:",omitempty"` // tags of the nodes that are up but that this node cannot connect to
+	Unreached []string `json:",omitempty"` // tags of live nodes that this node cannot reach
 	Load      Load
 	Databases []Database
 	// CatchingUp describes the replicas on the node that are not members of their groups.
@@ -50,7 +50,7 @@ const (
 	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
 )
 
-// BackupKindPrefix is the prefix of the kinds of all problems of backup tasks.
+// BackupKindPrefix starts every ProblemKind that concerns a backup task.
 const BackupKindPrefix ProblemKind = "Backup"
 
 // IsBackupProblem reports whether p is a problem of a backup task. Such a problem does not keep a

@@ -172,9 +172,9 @@ func (t *Table) merge(now time.Time, u update) {
 	t.statuses[u.id] = &entry{version: u.version, at: now.Add(-age), payload: bytes.Clone(u.payload)}
 }
 
-// advanceGeneration handles v, a version of this node's own status that a peer has. If v is newer
-// than the current version, peers would ignore what this node publishes, so this node switches to
-// the generation after v.generation. That happens when the node's clock was set back between two
+// advanceGeneration handles v, a peer's version of this node's own status. If v is newer than the
+// current version, peers would ignore what this node publishes, so this node switches to the
+// generation after v.generation. That happens when the node's clock was set back between two
 // starts.
 func (t *Table) advanceGeneration(v version) {
 	if own := t.statuses[t.self]; v.isNewerThan(own.version) && !mutation.Is(mutation.IgnoreRestartedNode) {

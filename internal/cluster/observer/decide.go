@@ -261,9 +261,8 @@ func (g *group) lag(tag string) (from string, missing int64) {
 	return downFrom, downMissing
 }
 
-// link returns the replication link from the replica on the node tagged from to the replica on the
-// node tagged to, as the first node reports it. ok is false if that node is not healthy, or reports
-// no such link.
+// link returns the replication link between two replicas, as reported by the source node. ok is
+// false if that node is not healthy, or reports no such link.
 func (g *group) link(from, to string) (l gossip.Link, ok bool) {
 	replica, _ := g.Nodes[from].replica(g.db.Name)
 	i := slices.IndexFunc(replica.Links, func(l gossip.Link) bool { return l.To == to })

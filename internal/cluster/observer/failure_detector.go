@@ -24,8 +24,7 @@ type nodeHistory struct {
 	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
 	awaySince   time.Time // when it was marked away
 	silent      bool
-	// failed holds, by database name, since when the database has rejected writes; see
-	// Sample.Failed.
+	// failed maps a database name to the time when it began to reject writes; see Sample.Failed.
 	failed map[string]time.Time
 }
 

@@ -18,9 +18,9 @@ type Options struct {
 	// waits before it demotes, and how long a member may lag.
 	Stabilization time.Duration
 	// RotateAfter, RehabAfter and ReplaceAfter are all measured from the time when a replica
-	// failed. After RotateAfter, a replica that is first in Topology.Members, and that clients
-	// therefore try first, moves to the end of that list. After RehabAfter, a member becomes a
-	// rehab. After ReplaceAfter, another node gets a replica in its place.
+	// failed. After RotateAfter, the first replica in Topology.Members, which clients try first,
+	// moves to the end of that list. After RehabAfter, a member becomes a rehab. After
+	// ReplaceAfter, another node gets a replica in its place.
 	RotateAfter, RehabAfter, ReplaceAfter time.Duration
 
 	DistanceMax int64 // number of replicated writes by which a member may lag behind another
@@ -78,8 +78,8 @@ func stopsWrites(p gossip.Problem) bool {
 	return p.Kind == gossip.DatabaseFailed || p.Kind == gossip.DiskFull || p.Hangs
 }
 
-// failedSince returns since when the named database has rejected writes on the node. failed is
-// false if it accepts writes.
+// failedSince returns when the named database began to reject writes on the node. failed is false
+// if it accepts writes.
 func (s Sample) failedSince(name string) (since time.Time, failed bool) {
 	if since, failed = s.Failed[name]; !failed {
 		since, failed = s.Failed[""]

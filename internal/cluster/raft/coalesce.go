@@ -40,9 +40,9 @@ type extendableAppend struct {
 	bytes   int
 }
 
-// extend appends the entries of the message next, and reports whether it could. That requires the
-// same term, entries that directly follow the existing ones, and a total of at most
-// messageBytesMax. It reports false for a nil receiver.
+// extend appends next.Entries, and reports whether it could. That requires the same term, entries
+// that directly follow the existing ones, and a total of at most messageBytesMax. It reports false
+// for a nil receiver.
 func (a *extendableAppend) extend(next *raftpb.Message) bool {
 	size := entryBytes(next)
 	if a == nil || next.GetTerm() != a.message.GetTerm() || next.GetIndex() != a.message.GetIndex()+uint64(len(a.message.Entries)) ||

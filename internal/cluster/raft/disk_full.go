@@ -128,8 +128,8 @@ func (l *Log) checkDiskFull() error {
 
 // mayUseReserve reports whether the next save may use the part of the data file that is reserved
 // for deleting data on a full disk (storage.WriteTx.UseDeleteReserve). The only voter of a cluster
-// may use that space for commands that free space, and for the few bytes of the election that the
-// voter must win before it can accept such commands.
+// may use that space for commands that free space, and for the few bytes of the election that must
+// precede them.
 func (l *Log) mayUseReserve() bool {
 	return l.isSoleVoter() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
 }

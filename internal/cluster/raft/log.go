@@ -25,8 +25,8 @@ type Options struct {
 	// Both are nil for a node that never has peers.
 	Transport      Transport
 	SnapshotSender SnapshotSender
-	// SessionID is a random number that must differ each time the log is opened. It keeps forwarded
-	// proposals and ReadIndex requests apart from those sent before a restart.
+	// SessionID is a random number that must differ each time the log is opened. It distinguishes
+	// forwarded proposals and ReadIndex requests across restarts.
 	SessionID uint64
 	// OnStatusChange, if not nil, is called with each new Status, on the goroutine that owns the
 	// Log.

@@ -50,8 +50,8 @@ func (l *Log) expireReason() {
 	}
 }
 
-// announceStepDown notifies the followers of the reason for which this node is about to give up
-// leadership. Older builds drop the message.
+// announceStepDown notifies the followers why this node is about to give up leadership. Older
+// builds drop the message.
 func (l *Log) announceStepDown(reason Reason) {
 	l.expectReason(reason)
 	for code, r := range announcedReasons {

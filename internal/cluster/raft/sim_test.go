@@ -422,8 +422,7 @@ func (s *sim) propose(m *member) {
 }
 
 // processReady lets m process its pending work, records which of its proposals are now
-// acknowledged, and checks that its values are a prefix of the values of the member that has the
-// most.
+// acknowledged, and checks that its values are a prefix of the longest list on any member.
 func (s *sim) processReady(m *member) {
 	s.t.Helper()
 	before := len(m.machine.Values)

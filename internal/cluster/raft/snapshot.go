@@ -12,11 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SnapshotSender sends snapshots to followers that need entries which have been compacted. Besides
-// the result of StateMachine.Snapshot, a follower needs the state that the state machine stores
-// elsewhere: the value store (package values), which is too large for a message. The sender
-// transfers it first, and the receiver stages it, which means that it saves the data without using
-// it until StateMachine.Install.
+// SnapshotSender sends snapshots to followers that need compacted entries. Besides the result of
+// StateMachine.Snapshot, a follower needs the state that the state machine stores elsewhere: the
+// value store (package values), which is too large for a message. The sender transfers it first,
+// and the receiver stages it: it saves the data without using it until StateMachine.Install.
 type SnapshotSender interface {
 	// SendSnapshot starts to send the state machine's current state, and returns at once. The
 	// receiver finishes by passing message to Log.InstallSnapshot. The sender calls

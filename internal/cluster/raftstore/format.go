@@ -88,7 +88,7 @@ func appendHardState(dst []byte, h *raftpb.HardState) []byte {
 
 func decodeHardState(b []byte) (*raftpb.HardState, error) {
 	if len(b) != hardStateBytes {
-		return nil, &CorruptError{What: "hard state", Reason: "does not have 24 bytes"}
+		return nil, &CorruptError{What: "hard state", Reason: "is not 24 bytes long"}
 	}
 	return &raftpb.HardState{
 		Term:   new(binary.BigEndian.Uint64(b)),
@@ -110,7 +110,7 @@ func appendEntryID(dst []byte, id entryID) []byte {
 
 func decodeEntryID(b []byte) (entryID, error) {
 	if len(b) != entryIDBytes {
-		return entryID{}, &CorruptError{What: "compaction point", Reason: "does not have 16 bytes"}
+		return entryID{}, &CorruptError{What: "compaction point", Reason: "is not 16 bytes long"}
 	}
 	return entryID{index: binary.BigEndian.Uint64(b), term: binary.BigEndian.Uint64(b[8:])}, nil
 }

@@ -34,10 +34,10 @@ func (s *Store) Incarnations() (incarnations map[uint64]Incarnation, err error) 
 func (s *Store) SaveIncarnations(incarnations map[uint64]Incarnation) error {
 	text, err := json.Marshal(incarnations)
 	if err != nil {
-		return fmt.Errorf("write the start of a node: %w", err)
+		return fmt.Errorf("write node incarnations: %w", err)
 	}
 	if err := s.env.Update(func(tx *storage.WriteTx) error { return putState(tx, incarnationsKey, text) }); err != nil {
-		return fmt.Errorf("write the start of a node: %w", err)
+		return fmt.Errorf("write node incarnations: %w", err)
 	}
 	return nil
 }

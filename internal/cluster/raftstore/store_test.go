@@ -342,19 +342,14 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 }
 
 // Each case damages a store with the entries 5 to 7, and expects Open or Entries to report that.
-// put takes a tree, a whole key and a value. In the cases, keyPrefix followed by one byte is the
-// key of the entry with that index.
-//
-// The case "identity" stores an identity without a Raft ID, and the case "key" a log key that is
-// not 8 bytes long. In the last case, the entry has the unknown type 9.
 func TestOpen_DetectsCorruption(t *testing.T) {
-	put := func(tree, keyPrefix, value string) func(*storage.WriteTx) error {
+	put := func(tree, key, value string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			w, err := tx.WriteTree(tree)
 			if err != nil {
 				return err
 			}
-			return w.Put([]byte(keyPrefix), []byte(value))
+			return w.Put([]byte(key), []byte(value))
 		}
 	}
 	wantCorrupt := func(name string, damage func(*storage.WriteTx) error) {
@@ -378,7 +373,7 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 			t.Errorf("%s: %v, want an error of kind corrupt", name, err)
 		}
 	}
-	keyPrefix := "\x00\x00\x00\x00\x00\x00\x00"
+	keyPrefix := "\x00\x00\x00\x00\x00\x00\x00" // one more byte makes the key of a log index
 	remove := func(index string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			w, err := tx.WriteTree("raft.log")
@@ -392,12 +387,13 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 	wantCorrupt("hard state", put("raft.state", "hard-state", "short"))
 	wantCorrupt("compaction point", put("raft.state", "compacted", "short"))
 	wantCorrupt("metadata", put("raft.state", "snapshot-metadata", "\xff"))
-	wantCorrupt("identity", put("raft.state", "identity", `{"Tag":"A"}`))
+	wantCorrupt("identity", put("raft.state", "identity", `{"Tag":"A"}`)) // no Raft ID
 	wantCorrupt("identity is not JSON", put("raft.state", "identity", "A"))
 	wantCorrupt("first entry missing", remove("\x05"))
 	wantCorrupt("middle entry missing", remove("\x06"))
-	wantCorrupt("key", put("raft.log", "key", "value"))
+	wantCorrupt("key", put("raft.log", "key", "value")) // not 8 bytes long
 	wantCorrupt("short entry", put("raft.log", keyPrefix+"\x06", "short"))
+	// 9 is not a known entry type.
 	wantCorrupt("entry type", put("raft.log", keyPrefix+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
 }
 

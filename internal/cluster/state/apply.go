@@ -226,7 +226,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	}
 	for _, id := range []string{cmd.DatabaseID, cmd.TopologyID, cmd.ClusterTransactionID} {
 		if !validDatabaseID(id) {
-			return nil, nil, &InvalidCommandError{Field: "DatabaseID", Reason: fmt.Sprintf("%q is not 16 bytes in base64", id)}
+			return nil, nil, &InvalidCommandError{Field: "DatabaseID", Reason: fmt.Sprintf("%q must be 16 bytes in base64", id)}
 		}
 	}
 	r, err := parseRecord(cmd.Record)

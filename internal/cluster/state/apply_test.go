@@ -537,10 +537,8 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	}
 }
 
-// A remembered request returns the log index at which it was first applied, which is 2 for request 0.
-// A forgotten request is applied again, at a new index. Every call of apply advances the index, so
-// in the last check, the request with the number requestsMax was first applied two entries before
-// the latest.
+// A remembered request returns the log index at which it was first applied, which is 2 for request
+// 0. A forgotten request is applied again, at a new index.
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const requestsMax = 1024
@@ -560,6 +558,7 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 	if r := apply(0); r.Index == 2 {
 		t.Error("the oldest request is still remembered beyond the limit")
 	}
+	// Every call advances the index, so the first attempt is two entries before the latest.
 	if r := apply(requestsMax); r.Index != latest.Index-2 {
 		t.Errorf("the retry of the newest request returned log index %d, want the index of its first attempt", r.Index)
 	}

@@ -31,8 +31,8 @@ type Backup struct {
 	Name       string
 	CreatedAt  time.Time
 	ServerWide bool `json:",omitempty"`
-	// ByOperator reports that an operator has approved the privileges that the backup needs on the
-	// node that runs it: access to any folder, running a program, or using a secret of the server.
+	// ByOperator reports that an operator has approved the backup's privileges on the node that
+	// runs it: access to any folder, running a program, or using a secret of the server.
 	ByOperator bool            `json:",omitempty"`
 	Definition json.RawMessage // an opaque JSON object, without secrets
 	Secrets    []byte          `json:",omitempty"` // the secrets of the definition, which the server has sealed

@@ -11,7 +11,7 @@ import (
 )
 
 // PutBackup creates or replaces a backup schedule of the database Name. If Paused or Assign is nil,
-// the schedule's task keeps its current value. The outcome has the schedule's name. Errors:
+// the schedule's task keeps its current value. The outcome contains the schedule's name. Errors:
 // *DatabaseMissingError, *BackupMissingError, *BackupConflictError, *NodeMissingError,
 // *InvalidCommandError.
 type PutBackup struct {
@@ -283,8 +283,8 @@ func (d *Database) withServerWideBackupUnlessExcluded(e Entry, b ServerWideBacku
 // withServerWideBackup returns a copy of d that has its own copy of a server-wide schedule.
 func (d *Database) withServerWideBackup(e Entry, serverWide ServerWideBackup) *Database {
 	b := serverWide.Backup
-	// CreatedAt is the time when this database got the schedule, so that runs that were due earlier
-	// do not count as missed.
+	// CreatedAt is the time when this database got the schedule, so earlier scheduled runs do not
+	// count as missed.
 	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At
 	if old, ok := d.BackupByID(b.ID); ok {
 		b.CreatedAt = old.CreatedAt

@@ -17,8 +17,8 @@ type ClientConfiguration struct {
 	JSON json.RawMessage
 }
 
-// newClientConfiguration parses configJSON, and makes etag its first property in place of any Etag
-// that it has. It returns nil if configJSON is empty or null.
+// newClientConfiguration parses configJSON, and makes etag its first property in place of any
+// existing Etag. It returns nil if configJSON is empty or null.
 func newClientConfiguration(configJSON json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if len(configJSON) == 0 || string(configJSON) == "null" {
 		return nil, nil

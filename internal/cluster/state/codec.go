@@ -9,9 +9,8 @@ import (
 )
 
 // Format versions of storedState. A build rejects a version above its newestFormatVersion.
-// AppendState writes the lowest version that covers the features that the State uses. An older
-// build can therefore read a snapshot unless it contains something that the older build would
-// silently drop.
+// AppendState writes the lowest version that can represent the State. An older build can therefore
+// read a snapshot unless it contains something that the older build would silently drop.
 const (
 	singleNodeFormatVersion = 1 // one node, which never had peers
 	// multiNodeFormatVersion is for a cluster that has, or once had, several nodes.

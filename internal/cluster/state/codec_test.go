@@ -9,10 +9,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Format version 9 is newer than this build knows, which is reported as fault.Unavailable. The
-// corrupt snapshots are, in order: empty input, no cluster ID or nodes, a lower-case tag, unsorted
-// nodes, a duplicate database, an invalid database name, an invalid database ID, an unknown
-// deletion state, and a database without its opaque properties (Rest).
 func TestDecodeState_RejectsCorruptAndNewerSnapshots(t *testing.T) {
 	wantErrorKind := func(text string, kind fault.Kind) {
 		t.Helper()
@@ -26,16 +22,19 @@ func TestDecodeState_RejectsCorruptAndNewerSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantErrorKind(``, fault.Corrupt)
-	wantErrorKind(`{"Version":9}`, fault.Unavailable)
+	wantErrorKind(`{"Version":9}`, fault.Unavailable) // newer than this build
 	// a later format may use other types for its fields
 	wantErrorKind(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable)
-	wantErrorKind(`{"Version":1}`, fault.Corrupt)
-	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)
-	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt)
-	wantErrorKind(head+db+`,`+db+`]}`, fault.Corrupt)
-	wantErrorKind(head+`{"Name":"../a"}]}`, fault.Corrupt)
+	wantErrorKind(`{"Version":1}`, fault.Corrupt)                                                   // no cluster ID or nodes
+	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)             // lower-case tag
+	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt) // unsorted nodes
+	wantErrorKind(head+db+`,`+db+`]}`, fault.Corrupt)                                               // duplicate database
+	wantErrorKind(head+`{"Name":"../a"}]}`, fault.Corrupt)                                          // invalid database name
+	// invalid database ID
 	wantErrorKind(head+`{"Name":"a","ID":"x","LockMode":"Unlock","Deletion":"No","Rest":{}}]}`, fault.Corrupt)
+	// unknown deletion state
 	wantErrorKind(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"Perhaps","Rest":{}}]}`, fault.Corrupt)
+	// no opaque properties (Rest)
 	wantErrorKind(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"No"}]}`, fault.Corrupt)
 }
 

@@ -35,9 +35,9 @@ func (n ConnectionName) Is(other ConnectionName) bool {
 type ConnectionString struct {
 	ConnectionName
 	Etag uint64 // the log index of its last change
-	// ByOperator reports that an operator has approved the privileges that the connection string
-	// needs on the node that uses it: access to a folder, running a program, or using a secret or
-	// the certificate of the server.
+	// ByOperator reports that an operator has approved the connection string's privileges on the
+	// node that uses it: access to a folder, running a program, or using a secret or the
+	// certificate of the server.
 	ByOperator bool `json:",omitempty"`
 	// ServerWide reports that the connection string belongs to a ServerWideReplication. Each
 	// database then replicates to the database of its own name at the destination.
@@ -62,8 +62,8 @@ func (d *Database) TasksUsingConnection(name ConnectionName) (tasks []string) {
 }
 
 // PutConnectionString creates a connection string of a database, or replaces the one with the same
-// type and name. The outcome has the name. Errors: *DatabaseMissingError, *ConnectionConflictError,
-// *InvalidCommandError.
+// type and name. The outcome contains the name. Errors: *DatabaseMissingError,
+// *ConnectionConflictError, *InvalidCommandError.
 type PutConnectionString struct {
 	Name, DatabaseID string
 	// String is the new connection string. If the proposer has copied secrets or the approval
@@ -73,10 +73,10 @@ type PutConnectionString struct {
 	String ConnectionString
 }
 
-// DeleteConnectionString removes a connection string that no task uses. It also removes a
-// connection string with that name that a client has put directly into the database record, where
-// it is only stored (see withoutOpaqueConnection). Errors: *DatabaseMissingError,
-// *ConnectionMissingError, *ConnectionConflictError.
+// DeleteConnectionString removes a connection string that no task uses. It also removes the
+// inactive entry of that name, if a client has put one directly into the database record (see
+// withoutOpaqueConnection). Errors: *DatabaseMissingError, *ConnectionMissingError,
+// *ConnectionConflictError.
 type DeleteConnectionString struct {
 	Name, DatabaseID string
 	String           ConnectionName
@@ -94,8 +94,7 @@ func (PutConnectionString) ClusterVersion() int { return OngoingVersion }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteConnectionString) ClusterVersion() int { return OngoingVersion }
 
-// Check makes the checks of c that do not depend on the State, and returns an *InvalidCommandError
-// if one fails.
+// Check validates c independently of the State. The error is an *InvalidCommandError.
 func (c *ConnectionString) Check() error {
 	if !slices.Contains(ConnectionTypes, c.Type) {
 		return &InvalidCommandError{Field: "Type", Reason: "must be one of " + strings.Join(ConnectionTypes, ", ")}
@@ -133,8 +132,8 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	return s.withDatabase(d), doneOutcomes(c.Name), nil
 }
 
-// withReplacementEtag returns c with the Etag that it gets when it replaces old. The Etag stays the
-// same if nothing changes, so that the tasks that use it keep running.
+// withReplacementEtag returns c with the Etag to store when it replaces old. The Etag stays the
+// same if nothing changes, so its tasks keep running.
 func (c ConnectionString) withReplacementEtag(e Entry, old ConnectionString) ConnectionString {
 	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) ||
 		!bytes.Equal(c.Secrets, old.Secrets) {

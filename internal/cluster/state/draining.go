@@ -8,7 +8,7 @@ import (
 // MoveReplica adds a replica on node To that takes over from the replica on node From. Node From
 // must be draining with Node.MovesReplicas set. Its replica stays until a DeleteDatabases command
 // deletes it. The command has no effect if the replica is already moving to some node. The outcome
-// has the tag of the node that takes over. Errors: the errors of AddReplica, and
+// contains the tag of the node that takes over. Errors: the errors of AddReplica, and
 // *InvalidCommandError.
 type MoveReplica struct{ Name, From, To string }
 

@@ -33,7 +33,7 @@ func (e *DatabaseExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *DatabaseExistsError) Error() string {
 	if len(e.Deleting) > 0 {
-		return fmt.Sprintf("database %q is being deleted, but not yet on node %s: try again later, or remove a node from the cluster that does not come back",
+		return fmt.Sprintf("database %q is being deleted, but not yet on node %s: try again later, or remove the node from the cluster if it is permanently down",
 			e.Name, strings.Join(e.Deleting, ", "))
 	}
 	return fmt.Sprintf("database %q already exists", e.Name)

@@ -7,8 +7,8 @@ import (
 )
 
 // AddReplica adds a replica of a database on the node Tag. If Tag is empty, it picks a node without
-// a replica, preferably one that is neither away nor draining. The outcome has the node's tag. The
-// replica is a promotable until it is promoted to member. Errors: *DatabaseMissingError,
+// a replica, preferably one that is neither away nor draining. The outcome contains the node's tag.
+// The replica is a promotable until it is promoted to member. Errors: *DatabaseMissingError,
 // *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
 type AddReplica struct{ Name, Tag string }
 
@@ -173,8 +173,8 @@ func mapWith[V any](m map[string]V, tag string, v V) map[string]V {
 	return next
 }
 
-// mapWithout returns a copy of m without the entries that drop matches. It returns nil instead of
-// an empty map, as decoding a snapshot would.
+// mapWithout returns a copy of m without the entries for which drop returns true. It returns nil
+// instead of an empty map, as decoding a snapshot would.
 func mapWithout[V any](m map[string]V, drop func(string, V) bool) map[string]V {
 	next := maps.Clone(m)
 	if maps.DeleteFunc(next, drop); len(next) == 0 {
@@ -237,7 +237,7 @@ func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []O
 	d := next.databases[Key(cmd.Name)].modifiedBy(e)
 	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
 		return nil, nil, &InvalidCommandError{
-			Field: "mentor", Reason: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
+			Field: "mentor", Reason: fmt.Sprintf("is %q, but must be one of the members %v", cmd.Mentor, d.Topology.Members),
 		}
 	}
 	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
@@ -283,7 +283,7 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	}
 	if a, b := slices.Sorted(slices.Values(cmd.Order)), slices.Sorted(slices.Values(d.Topology.Members)); !slices.Equal(a, b) {
 		return nil, nil, &InvalidCommandError{
-			Field: "MembersOrder", Reason: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members),
+			Field: "MembersOrder", Reason: fmt.Sprintf("is %v, but must list each of the members %v once", cmd.Order, d.Topology.Members),
 		}
 	}
 	next := d.withNewStamp(e)

@@ -77,7 +77,7 @@ func parseObject(text json.RawMessage) ([]property, error) {
 	return properties, nil
 }
 
-// encodeObject returns the JSON object that has the given properties.
+// encodeObject encodes properties as a JSON object.
 func encodeObject(properties []property) json.RawMessage {
 	text := []byte{'{'}
 	for i, p := range properties {

@@ -15,7 +15,7 @@ type SetNodeURL struct {
 
 // AddNode adds a node to the cluster; its fields are described at Node. The node receives the log,
 // and becomes a voter once it has caught up. If Watcher is set, it receives the log but is not
-// promoted to voter. The outcome has the node's tag.
+// promoted to voter. The outcome contains the node's tag.
 //
 // If a node with the same Instance or Raft ID exists, the command changes nothing and fails with a
 // *NodeExistsError whose Same is set. Errors: *NodeExistsError, *InvalidCommandError.
@@ -104,7 +104,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	}
 	tag := cmp.Or(cmd.Tag, s.ReservedTag(cmd.URL), s.nextTag())
 	if !validTag(tag) {
-		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: fmt.Sprintf("%q is not 1 to %d upper-case letters", tag, tagBytesMax)}
+		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: fmt.Sprintf("%q must be 1 to %d upper-case letters", tag, tagBytesMax)}
 	}
 	if _, ok := s.findNode(tag); ok {
 		return nil, nil, &NodeExistsError{Tag: tag}

@@ -16,7 +16,7 @@ const (
 	// the first member, which clients try first, moves to the end of Topology.Members
 	ActionRotate  Action = "Rotate"
 	ActionRehab   Action = "Rehab"   // a member becomes a rehab
-	ActionReplace Action = "Replace" // a node gets a replica that is to replace another one
+	ActionReplace Action = "Replace" // a node gets a replacement replica
 	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
 	ActionRemove  Action = "Remove"  // a replaced replica, or a replacement that is no longer needed, is deleted
 	ActionAway    Action = "Away"

@@ -62,9 +62,9 @@ func (n TaskName) IsOngoing() bool {
 // separate Task with the same kind and name records whether that work is paused, and where it runs.
 type OngoingTask struct {
 	// Key is the log index of the task's creation. Unlike the name and the ID, it never changes, so
-	// it identifies the task in the data that is stored about it: its saved positions, the records
-	// with which a destination fences off former owners, and its dead letters (the items that it
-	// failed to process).
+	// it identifies the task in stored data: its saved positions, the records with which a
+	// destination fences off former owners, and its dead letters (the items that it failed to
+	// process).
 	Key  uint64
 	ID   uint64 // the TaskId that clients see; equals Key, except that an ETL task gets a new ID with each change
 	Etag uint64 // the log index of its last change
@@ -73,12 +73,12 @@ type OngoingTask struct {
 	CreatedAt        time.Time
 	ConnectionString ConnectionName `json:",omitzero"` // zero for a hub
 	ServerWide       bool           `json:",omitempty"`
-	// Definition is the opaque JSON object that was put, without secrets and without the properties
-	// that the other fields and the Task hold.
+	// Definition is the opaque JSON object that was put, minus its secrets and the properties
+	// stored in the other fields or in the Task.
 	Definition json.RawMessage
 	Secrets    []byte `json:",omitempty"` // the secrets of the definition, which the server has sealed
 
-	// History has the last few definitions, newest first. The first element describes the current
+	// History holds the last few definitions, newest first. The first element describes the current
 	// definition, and its own Definition field is empty.
 	History []PastDefinition `json:",omitempty"`
 }
@@ -118,8 +118,7 @@ func findFirst[T any](list []T, match func(T) bool) (found T, ok bool) {
 	return found, false
 }
 
-// Check makes the checks of t that do not depend on the State, and returns an *InvalidCommandError
-// if one fails.
+// Check validates t independently of the State. The error is an *InvalidCommandError.
 func (t *OngoingTask) Check() error {
 	switch kind, ok := FindOngoingKind(t.Kind); {
 	case !ok || kind.Name != t.Kind:

@@ -9,7 +9,7 @@ import (
 )
 
 // PutOngoingTask creates or replaces an ongoing task of the database Name. If Paused, Assign or
-// Progress is nil, the task keeps its current value. The outcome has the task's name. Errors:
+// Progress is nil, the task keeps its current value. The outcome contains the task's name. Errors:
 // *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError, *ConnectionMissingError,
 // *ConnectionConflictError, *NodeMissingError, *InvalidCommandError.
 type PutOngoingTask struct {

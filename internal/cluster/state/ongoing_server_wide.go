@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// These prefixes are prepended to the name of a server-wide replication in each database that it
-// applies to, to form the names of its task and of its connection string.
+// These prefixes are prepended to a server-wide replication's name to name its task and its
+// connection string in each database.
 const (
 	ServerWideReplicationPrefix = "Server Wide External Replication, "
 	ServerWideConnectionPrefix  = "Server Wide Raven Connection String, "

@@ -129,10 +129,7 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
 
-// Each definition is {"v":"<text>"}, and the expected history has the first character of each kept
-// text (byte 6 of the definition), newest first. The three steps show that an unchanged definition
-// is not recorded again, that at most 5 definitions are kept, and that the earlier definitions may
-// take at most 128 KiB together.
+// The expected history lists the first character of each kept text, newest first.
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	fx.mustApply(putConnectionCmd(warehouseConnection, `{}`))
@@ -146,14 +143,15 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 		}
 		got := ""
 		for _, p := range etl.Definitions() {
-			got += string(p.Definition[6])
+			got += string(p.Definition[6]) // the first character of the text in {"v":"<text>"}
 		}
 		if got != want {
 			t.Errorf("history = %s, want %s", got, want)
 		}
 	}
-	putAndWantHistory("21", "1", "2", "2")
-	putAndWantHistory("65432", "3", "4", "5", "6")
+	putAndWantHistory("21", "1", "2", "2")         // an unchanged definition is not recorded again
+	putAndWantHistory("65432", "3", "4", "5", "6") // at most 5 definitions are kept
+	// The earlier definitions may take at most 128 KiB together.
 	putAndWantHistory("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
 }
 

@@ -93,7 +93,7 @@ func (n *Node) ID() uint64 {
 // invalid tag.
 func New(clusterID string, node Node) (*State, error) {
 	if !validTag(node.Tag) {
-		return nil, &InvalidCommandError{Field: "NodeTag", Reason: fmt.Sprintf("%q is not 1 to %d upper-case letters", node.Tag, tagBytesMax)}
+		return nil, &InvalidCommandError{Field: "NodeTag", Reason: fmt.Sprintf("%q must be 1 to %d upper-case letters", node.Tag, tagBytesMax)}
 	}
 	return &State{
 		Index: 1, ClusterID: clusterID, Nodes: []Node{node}, TopologyEtag: 1, databases: map[string]*Database{},

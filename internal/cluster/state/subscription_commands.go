@@ -10,7 +10,7 @@ import (
 
 // CreateSubscription creates a subscription in the database with the given Name and DatabaseID. The
 // subscription's ID is the index of the log entry. Its task starts a new term, which fences the
-// holder of any earlier subscription with the same name (see Task). The outcome has the
+// holder of any earlier subscription with the same name (see Task). The outcome contains the
 // subscription's name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError,
 // *InvalidCommandError.
 type CreateSubscription struct {
@@ -148,10 +148,10 @@ func (d *Database) addSubscription(e Entry, def Subscription) error {
 	case taken:
 		return &SubscriptionExistsError{Name: d.Subscriptions[i].Name}
 	case len(d.Subscriptions) >= SubscriptionsMax:
-		return &InvalidCommandError{Field: "Subscription", Reason: fmt.Sprintf("a database has at most %d subscriptions", SubscriptionsMax)}
+		return &InvalidCommandError{Field: "Subscription", Reason: fmt.Sprintf("a database can have at most %d subscriptions", SubscriptionsMax)}
 	case queryBytes > allQueriesBytesMax:
 		return &InvalidCommandError{
-			Field: "Query", Reason: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together",
+			Field: "Query", Reason: fmt.Sprintf("the queries of a database's subscriptions must not exceed %d bytes in total",
 				allQueriesBytesMax),
 		}
 	}

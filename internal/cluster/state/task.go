@@ -108,7 +108,7 @@ func (d *Database) putTask(t Task) error {
 	case found:
 		d.Tasks[i] = &t
 	case len(d.Tasks) >= tasksMax+len(d.Subscriptions)+len(d.Backups)+len(d.Ongoing):
-		return &InvalidCommandError{Field: "Task", Reason: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
+		return &InvalidCommandError{Field: "Task", Reason: fmt.Sprintf("a database can have at most %d tasks", tasksMax)}
 	default:
 		d.Tasks = slices.Insert(d.Tasks, i, &t)
 	}

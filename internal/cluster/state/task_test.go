@@ -10,15 +10,6 @@ import (
 
 // Only the owner can claim a task, only the holder can save, and only a restart moves the progress
 // back.
-//
-// applyAndWantDone takes whether the command must take effect, and returns the command's log index,
-// which for a claim or a restart is the task's new term. The test makes A the owner, and then B.
-// The commands that must fail are, in order:
-//   - a preferred node without a replica, and a pin without a preferred node;
-//   - a claim by B while A is the owner, a repeated claim, and a save by B while A is the holder;
-//   - a save by A after B's claim, a save after a restart, and a claim of a paused task;
-//   - a save in an earlier term, a progress that is too large, and a change for another database
-//     ID.
 func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	const id = "kR0AAAAAAAAAAAAAAAAAAA"
 	name := state.TaskName{Kind: "Expiration", Name: "Expiration"}
@@ -27,6 +18,8 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Nodes = append(s.Nodes, state.Node{Tag: "B"})
+	// applyAndWantDone returns the command's log index, which is the new term after a claim or
+	// a restart.
 	applyAndWantDone := func(want bool, cmd state.Command) uint64 {
 		t.Helper()
 		var result state.Result
@@ -56,26 +49,26 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	}
 	applyAndWantDone(true, state.RaiseVersion{To: state.ObserverVersion})
 	etag := applyAndWantDone(true, state.CreateDatabase{Name: "db", ReplicationFactor: 2, DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
-	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "C"}}))
-	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Pinned: true}}))
+	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "C"}}))  // C has no replica
+	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Pinned: true}})) // no preferred node
 	applyAndWantDone(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "A"}}))
-	applyAndWantDone(false, claim("B", 0))
+	applyAndWantDone(false, claim("B", 0)) // A is the owner
 	firstTerm := applyAndWantDone(true, claim("A", 0))
 	applyAndWantDone(false, claim("A", 0)) // the same claim again
 	applyAndWantDone(true, save("A", firstTerm, 2, "two"))
 	// arrives out of order: it is accepted, but does not change the progress
 	applyAndWantDone(true, save("A", firstTerm, 1, "one"))
-	applyAndWantDone(false, save("B", firstTerm, 3, "three"))
+	applyAndWantDone(false, save("B", firstTerm, 3, "three")) // A is the holder
 	earlier := s
 
 	applyAndWantDone(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "B"}}))
 	secondTerm := applyAndWantDone(true, claim("B", firstTerm))
-	applyAndWantDone(false, save("A", firstTerm, 3, "three"))
+	applyAndWantDone(false, save("A", firstTerm, 3, "three")) // fenced by B's claim
 	wantProgress(s, "two")
 	applyAndWantDone(true, save("B", secondTerm, 1, "four"))
 	thirdTerm := applyAndWantDone(true, change(state.ChangeTask{Restart: []byte("again"), Paused: new(true)}))
-	applyAndWantDone(false, save("B", secondTerm, 2, "five"))
-	applyAndWantDone(false, claim("B", thirdTerm))
+	applyAndWantDone(false, save("B", secondTerm, 2, "five")) // fenced by the restart
+	applyAndWantDone(false, claim("B", thirdTerm))            // the task is paused
 	applyAndWantDone(true, change(state.ChangeTask{Paused: new(false)}))
 	fourthTerm := applyAndWantDone(true, claim("B", thirdTerm))
 	applyAndWantDone(false, save("B", secondTerm, 2, "five")) // the same node, but in its previous term

@@ -134,8 +134,8 @@ func (c *Conn) keepAlive() {
 	}
 }
 
-// isFromIncarnation reports whether the peer's process is the incarnation with the given random
-// number, which is the last of its Identity.Runs.
+// isFromIncarnation reports whether the peer's process is the given incarnation, identified by the
+// last random number in its Identity.Runs.
 func (c *Conn) isFromIncarnation(incarnation uint32) bool {
 	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == incarnation
 }

@@ -29,9 +29,9 @@ type Options struct {
 	// Settings holds the settings that should be equal on all nodes for the cluster to work well.
 	// Each handshake includes them, so none may be a secret.
 	Settings map[string]string
-	// EqualAtJoin names the settings that a node from another cluster must share to connect.
-	// Members may differ in these settings, because otherwise a rolling restart could never change
-	// them.
+	// EqualAtJoin names the settings that must match before a node from another cluster may
+	// connect. Members may differ in these settings, because otherwise a rolling restart could
+	// never change them.
 	EqualAtJoin []string
 	// Addresses returns the last known addresses of a member of the cluster, best first.
 	Addresses func(raftID uint64) []string

@@ -8,15 +8,14 @@ import (
 	"testing"
 )
 
-// The message of 1.5 MB takes two frames. The first loop corrupts each field of the first header,
-// the first frame's body, the kind in the second header, and the last byte. The second loop
-// truncates the message inside and after the first header, inside and after the first frame's body,
-// and before the last byte.
+// The message of 1.5 MB takes two frames.
 func TestReadMessage_RejectsMalformedInput(t *testing.T) {
 	var encoded bytes.Buffer
 	if err := writeMessage(&encoded, 3, bytes.Repeat([]byte("abc"), 500_000)); err != nil {
 		t.Fatal(err)
 	}
+	// Corrupt each field of the first header, the first frame's body, the kind in the second
+	// header, and the last byte.
 	for _, i := range []int{0, 4, 5, 6, 8, 12, 1 << 20, frameBodyMax + frameHeaderBytes + 4, encoded.Len() - 1} {
 		b := bytes.Clone(encoded.Bytes())
 		b[i] ^= 0x10
@@ -24,6 +23,8 @@ func TestReadMessage_RejectsMalformedInput(t *testing.T) {
 			t.Errorf("byte %d was changed, but the message was accepted", i)
 		}
 	}
+	// Truncate inside and after the first header, inside and after the first frame's body, and
+	// before the last byte.
 	for _, n := range []int{1, frameHeaderBytes, 1000, frameBodyMax + frameHeaderBytes, encoded.Len() - 1} {
 		if _, _, err := readMessage(bytes.NewReader(encoded.Bytes()[:n]), nil, MessageBytesMax); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("readMessage(first %d bytes) = %v, want io.ErrUnexpectedEOF", n, err)

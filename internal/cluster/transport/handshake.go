@@ -107,7 +107,7 @@ func readHandshake(r io.Reader, v any) error {
 	if string(received[:]) != preamble {
 		return &RefusedError{
 			Reason: fmt.Sprintf("the other side does not speak the protocol between nodes: it began with %q", received[:]),
-			Remedy: "give the address of ServerUrl.Tcp, not that of the HTTP API",
+			Remedy: "give the address of ServerUrl.Tcp, not the HTTP address",
 		}
 	}
 	kind, encoded, err := readMessage(r, nil, handshakeBytesMax)

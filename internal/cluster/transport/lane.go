@@ -327,8 +327,7 @@ func (c *Conn) sendAll(messages [][]byte) error {
 // kindPosted is the message kind of posted messages.
 const kindPosted = 1
 
-// receive calls the function handle with each message that another node posts on c, until the
-// connection ends.
+// receive calls handle for each message that another node posts on c, until the connection ends.
 func (e *Endpoint) receive(c *Conn, handle func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()

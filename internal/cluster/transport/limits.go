@@ -11,8 +11,7 @@ const (
 	MessageBytesMax = 257 << 20
 	// handshakeBytesMax limits what an unauthenticated peer may send.
 	handshakeBytesMax = 64 << 10
-	// reasonRunesMax limits the length of a refusal's reason from an unauthenticated peer, which
-	// this node passes to its logger.
+	// reasonRunesMax limits the logged length of a refusal reason from an unauthenticated peer.
 	reasonRunesMax = 500
 	// handshakeTimeout is how long the peer may take to complete a handshake.
 	handshakeTimeout = 5 * time.Second

@@ -50,7 +50,7 @@ func (e *Endpoint) compareSettings(req *handshakeRequest, self Identity) *Refuse
 			return &RefusedError{
 				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, remoteValue,
 					req.From.Tag, formatURL(req.From.URL), e.options.Settings[name], formatURL(self.URL)),
-				Remedy: "restart the joining node with the value of the cluster",
+				Remedy: "restart the joining node with the cluster's value",
 			}
 		}
 	}

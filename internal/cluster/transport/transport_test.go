@@ -20,7 +20,8 @@ import (
 type node struct {
 	*transport.Endpoint
 	address string
-	// received has the messages that were posted to the node, as "<sender's Raft ID>: <message>".
+	// received carries the messages that were posted to the node, as "<sender's Raft ID>:
+	// <message>".
 	received chan string
 	log      *logRecorder
 	stop     func()
@@ -278,7 +279,7 @@ func TestDial_IdleTimeoutClosesConnection(t *testing.T) {
 	}
 }
 
-// blackholeNetwork drops all incoming data once its channel silent is closed.
+// blackholeNetwork drops all incoming data once its channel is closed.
 type blackholeNetwork struct{ silent chan struct{} }
 
 func (n blackholeNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
@@ -305,8 +306,6 @@ func (c *blackholeConn) Read(b []byte) (int, error) {
 	}
 }
 
-// After Close, Post may still accept a message for node 1, whose lanes exist already. It must
-// reject one for node 3, which would need new lanes.
 func TestClose_EndsConnectionsAndRejectsCalls(t *testing.T) {
 	a := startNode(t, 1, nil, nil)
 	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)
@@ -324,10 +323,12 @@ func TestClose_EndsConnectionsAndRejectsCalls(t *testing.T) {
 	}
 	b.Close()
 	if _, err := b.Dial(t.Context(), 1, "echo"); err == nil {
-		t.Error("a closed endpoint dials")
+		t.Error("Dial succeeded after Close")
 	}
+	// Post may still accept a message for node 1, whose lanes exist already. It must reject one for
+	// node 3, which would need new lanes.
 	if b.Post(1, transport.Log, nil) && b.Post(3, transport.Log, nil) {
-		t.Error("a closed endpoint queues messages")
+		t.Error("Post queued a message after Close")
 	}
 }
 

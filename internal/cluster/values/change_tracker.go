@@ -3,8 +3,7 @@ package values
 import "sync"
 
 // changeTracker tracks when the compare-exchange values of each database last changed, so that a
-// caller that watches some of them can skip reading when nothing has changed. It also passes
-// changes to the Recorders.
+// watcher can skip reading when nothing has changed. It also passes changes to the Recorders.
 type changeTracker struct {
 	mu       sync.Mutex // guards the fields below
 	baseline uint64     // the log entries up to this index may have changed any database

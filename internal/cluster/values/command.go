@@ -61,8 +61,8 @@ type DeleteCompareExchange struct {
 // Errors: *state.DatabaseMissingError.
 type ExpireCompareExchange struct{ Name string }
 
-// NextIdentities allocates numbers from identities, which start at 1. Takes lists how many numbers
-// to take from which identity. Outcome.Numbers has the last allocated number for each element of
+// NextIdentities allocates numbers from identities, which start at 1. Each element of Takes names
+// an identity and a count. Outcome.Numbers holds the last allocated number for each element of
 // Takes, in the same order. Errors: *state.DatabaseMissingError, *state.InvalidCommandError.
 type NextIdentities struct {
 	Name  string // database name
@@ -166,7 +166,7 @@ func (c NextIdentities) check() error {
 	}
 	for _, request := range c.Takes {
 		if request.Count < 1 || request.Count > math.MaxInt32 {
-			return &state.InvalidCommandError{Field: "Count", Reason: fmt.Sprintf("%d is not between 1 and %d", request.Count, math.MaxInt32)}
+			return &state.InvalidCommandError{Field: "Count", Reason: fmt.Sprintf("is %d, but must be between 1 and %d", request.Count, math.MaxInt32)}
 		}
 		if err := checkIdentity(request.Identity); err != nil {
 			return err

@@ -182,8 +182,8 @@ func decodeExchange(r *table.Row) (CompareExchange, error) {
 
 // Identity is a cluster-wide counter for generating document IDs.
 type Identity struct {
-	// Name includes the final "|". It has the upper and lower case in which it was first given,
-	// except in an encrypted database, where it is in lower case.
+	// Name includes the final "|". It keeps the case in which it was first given, except in an
+	// encrypted database, where it is in lower case.
 	Name string
 	Last int64 // the latest value; 0 if no number was allocated
 }

@@ -21,10 +21,10 @@ type MissingGuard struct {
 	Index uint64
 }
 
-// IsRestoredGuard reports whether x is a guard that RestoreGuards wrote and that no transaction has
-// updated since. A transaction uses its log index both as the index of a guard and in the change
-// vector of the guarded document. A restored guard has a log entry of its own, so its index is not
-// in the document's change vector.
+// IsRestoredGuard reports whether x was written by RestoreGuards and not updated by a transaction
+// since. A transaction uses its log index both as the index of a guard and in the change vector of
+// the guarded document. A restored guard has a log entry of its own, so its index is not in the
+// document's change vector.
 func (x *CompareExchange) IsRestoredGuard() bool {
 	return IsGuardKey(x.Key) && bytes.HasSuffix(bytes.TrimSpace(x.Value), []byte(restoredGuardSuffix))
 }

@@ -25,8 +25,8 @@ const (
 	// other commands.
 	expireMax = 1024
 	// TransactionWritesMax limits the documents and values of one cluster-wide transaction. It must
-	// not exceed docstore.ClusterTxWritesMax, which bounds the position in its transaction that a
-	// document's change vector can record.
+	// not exceed docstore.ClusterTxWritesMax, which is the number of positions within a transaction
+	// that a change vector can encode.
 	TransactionWritesMax = 1 << 16
 	// transactionsPurgeMax limits the stored transactions that one ConfirmTransactions deletes.
 	transactionsPurgeMax = 4096

@@ -59,7 +59,7 @@ func (s *Store) PurgeStep() error {
 	more, err := w.purgeSome(purgeMax)
 	if err != nil {
 		w.tx.Rollback()
-		return fmt.Errorf("remove values of a database that is gone: %w", err)
+		return fmt.Errorf("purge values of a deleted database: %w", err)
 	}
 	if err := s.Commit(w); err != nil {
 		return err

@@ -124,9 +124,9 @@ func (r *Recorder) add(c Change) {
 	}
 }
 
-// Changes returns the changes that r has recorded and that the view's snapshot contains, oldest
-// first. The list has every change of the database whose log index is greater than completeAfter
-// and at most View.Index. The caller must not modify the changes.
+// Changes returns the changes recorded by r up to the view's snapshot, oldest first. The list
+// contains every change of the database whose log index is greater than completeAfter and at most
+// View.Index. The caller must not modify the changes.
 func (v *View) Changes(r *Recorder) (completeAfter uint64, changes []Change, err error) {
 	index, err := v.Index()
 	if err != nil || r.databaseID != v.databaseID {

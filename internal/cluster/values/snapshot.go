@@ -11,11 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A node that needs log entries that have already been compacted receives a snapshot instead, which
-// includes the whole value store in chunks. The store consists of structures: its trees and tables.
-// The receiver stages the chunks next to its own data, in structures whose names start with
-// stagingPrefix. The transaction that installs the Raft snapshot swaps them in (Store.Install), so
-// no reader ever sees a partial snapshot.
+// A node that needs compacted log entries receives a snapshot instead, which includes the whole
+// value store in chunks. The store consists of structures: its trees and tables. The receiver
+// stages the chunks next to its own data, in structures whose names start with stagingPrefix. The
+// transaction that installs the Raft snapshot swaps them in (Store.Install), so no reader ever sees
+// a partial snapshot.
 //
 // A chunk is a sequence of records. A record is the number of its structure (1 byte), followed by
 // its fields, each preceded by its length as a uvarint. A record of a tree has two fields, the key

@@ -83,7 +83,7 @@ func (ConfirmTransactions) check() error { return nil }
 func (c Transaction) check() error {
 	if n := len(c.Exchanges) + len(c.Documents); n == 0 || n > TransactionWritesMax {
 		return &state.InvalidCommandError{
-			Field: "Commands", Reason: fmt.Sprintf("has %d entries; a cluster-wide transaction has 1 to %d", n, TransactionWritesMax),
+			Field: "Commands", Reason: fmt.Sprintf("has %d entries; a cluster-wide transaction must have 1 to %d", n, TransactionWritesMax),
 		}
 	}
 	seen := make(map[string]bool, len(c.Exchanges)+len(c.Documents))

@@ -80,7 +80,7 @@ func guardValue(id string) []byte {
 }
 
 // applyExchangeWrite applies x as part of the log entry at index. The caller has checked x.Index.
-// An existing key keeps its upper and lower case.
+// An existing key keeps its original case.
 func (w *Writer) applyExchangeWrite(x ExchangeWrite, index uint64) error {
 	current, exists, err := w.getExchange(x.Key)
 	switch {

@@ -18,17 +18,17 @@ type PendingTransaction struct {
 	Documents []DocumentWrite
 }
 
-// PendingTransactions calls read with the transactions of d whose index is greater than after, in
-// index order. It sees the entries that this node has applied. The sequence stops at the first
+// PendingTransactions calls read with the transactions of d whose index is greater than afterIndex,
+// in index order. It sees the entries that this node has applied. The sequence stops at the first
 // error.
-func (r *Reader) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[PendingTransaction, error]) error) error {
-	return r.View(d, func(v *View) error { return read(v.Pending(after)) })
+func (r *Reader) PendingTransactions(d *state.Database, afterIndex uint64, read func(iter.Seq2[PendingTransaction, error]) error) error {
+	return r.View(d, func(v *View) error { return read(v.Pending(afterIndex)) })
 }
 
 // Pending is like Reader.PendingTransactions, within the view's snapshot.
-func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
+func (v *View) Pending(afterIndex uint64) iter.Seq2[PendingTransaction, error] {
 	return func(yield func(PendingTransaction, error) bool) {
-		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.databaseID, after+1)) {
+		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.databaseID, afterIndex+1)) {
 			var p PendingTransaction
 			if err == nil {
 				if string(row.Field(transactionKeyField)[:databaseIDBytes]) != v.databaseID {

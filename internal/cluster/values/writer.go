@@ -297,8 +297,8 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 }
 
 // putExchange stores c.Value and c.Expires under spelledKey, which is the compare-exchange key in
-// its original upper and lower case. index is the log index of the change. putExchange ignores the
-// other fields of c. If exists is true, old is the value that is being replaced.
+// its original case. index is the log index of the change. putExchange ignores the other fields of
+// c. If exists is true, old is the value that is being replaced.
 func (w *Writer) putExchange(spelledKey string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
 	key, ticks := valueKey(w.databaseID, spelledKey), expiryTicks(c.Expires)
 	if err := w.prepareExchangeChange(key, old); err != nil {
