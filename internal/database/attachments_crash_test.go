@@ -97,8 +97,8 @@ func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bo
 	}
 }
 
-// A reader can read a content to its end even if its last attachment is deleted meanwhile. The
-// content is removed afterwards.
+// A reader can read a blob to its end even if its last attachment is deleted meanwhile. The content
+// is removed afterwards.
 func TestContent_StaysWhileItIsRead(t *testing.T) {
 	t.Parallel()
 	db, err := database.Open(smallOptions(memfs.New(memfs.WithoutCrashTracking())))

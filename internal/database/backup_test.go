@@ -24,20 +24,20 @@ func newOptions(disk vfs.FS) database.Options {
 	}
 }
 
-// copyDirectory replaces dir in the file system to with a copy of dir in from.
-func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
+// copyDirectory replaces dir in dst with a copy of dir in src.
+func copyDirectory(t *testing.T, src, dst vfs.FS, dir string) {
 	t.Helper()
-	names, err := from.List(dir)
+	names, err := src.List(dir)
 	must(t, err)
-	must(t, errors.Join(to.RemoveAll(dir), to.MkdirAll(dir)))
+	must(t, errors.Join(dst.RemoveAll(dir), dst.MkdirAll(dir)))
 	for _, name := range names {
 		name = path.Join(dir, name)
-		if info, _ := from.Stat(name); info.IsDir {
-			copyDirectory(t, from, to, name)
+		if info, _ := src.Stat(name); info.IsDir {
+			copyDirectory(t, src, dst, name)
 			continue
 		}
-		b, err := vfs.ReadFile(from, name)
-		must(t, errors.Join(err, vfs.WriteFileDurable(to, name, b)))
+		b, err := vfs.ReadFile(src, name)
+		must(t, errors.Join(err, vfs.WriteFileDurable(dst, name, b)))
 	}
 }
 

@@ -74,7 +74,7 @@ func (b *batch) runOnce() (commit *storage.Pending, rolledBack bool, err error) 
 }
 
 // begin starts a write transaction. If the commit that the batch started on has failed, the batch
-// fails too: commands never run again on a different state than the one that they started on.
+// fails too: commands never run again on a different state.
 func (b *batch) begin() (*storage.WriteTx, error) {
 	tx, err := b.db.env.Write()
 	if err != nil {
@@ -134,8 +134,8 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 }
 
 // isLargeEnough reports whether the batch should be written without waiting for more commands. That
-// is the case if it has many bytes, or if it has many commands and at least as many as remain
-// queued. The remaining commands form the next batch while this one is written.
+// is the case if it is large in bytes, or if it contains many commands and at least as many as
+// remain queued. The remaining commands form the next batch while this one is written.
 func (b *batch) isLargeEnough() bool {
 	n := len(b.commands)
 	return b.sizeBytes >= largeBatchBytes || n >= largeBatchCount && n >= b.db.queue.count()

@@ -33,7 +33,7 @@ var errOutOfOrder = errors.New("the batch before this one is not applied yet")
 func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *PendingBatch {
 	pendingBatch := &PendingBatch{batch: batch, done: make(chan struct{})}
 	if previous != nil {
-		batch.after = previous.batch
+		batch.predecessor = previous.batch
 	}
 	go func() {
 		defer close(pendingBatch.done)
@@ -43,7 +43,7 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *
 			}
 		}()
 		pendingBatch.err = db.Do(ctx, batch)
-		batch.after = nil // otherwise each Batch of a stream would keep all earlier ones in memory
+		batch.predecessor = nil // otherwise each Batch of a stream would keep all earlier ones in memory
 		if !errors.Is(pendingBatch.err, errOutOfOrder) {
 			return
 		}
@@ -66,6 +66,6 @@ func (b *PendingBatch) Wait() error {
 // isOutOfOrder reports whether tx could become durable without the Batch that b must follow. It
 // also stores the result in b.outOfOrder.
 func (b *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
-	b.outOfOrder = b.after != nil && !tx.Includes(b.after.ranIn)
+	b.outOfOrder = b.predecessor != nil && !tx.Includes(b.predecessor.ranIn)
 	return b.outOfOrder
 }

@@ -10,9 +10,9 @@ import (
 // disconnected, and whose tombstones have been purged since. It compares the local documents with
 // one part of a census, which is another replica's list of its documents.
 //
-// Settled is a settled vector: it covers the writes that every replica has. Only a document whose
-// writes it covers is deleted, because the other replica must once have had that document. After
-// the last part, whose Upto is empty, Settled is merged into this replica's settled vector.
+// Settled is a settled vector: it covers the writes that every replica has. A document is deleted
+// only if Settled covers its writes, because the other replica must once have had that document.
+// After the last part, whose Upto is empty, Settled is merged into this replica's settled vector.
 type ApplyCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector

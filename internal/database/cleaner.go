@@ -15,18 +15,18 @@ import (
 // by a crash. Package blob stores both as streams of chunks, each identified by a blob.Number. The
 // cleaner has a goroutine only while there is work, and DB.Close waits for that goroutine.
 //
-// The cleaner never removes a content that is being read. It first finds an unreferenced content in
-// a committed state, and then checks for readers. A reader first registers, and then checks that
-// the content is still referenced (content.go). At least one of them sees the other.
+// The cleaner never removes a blob that is being read. It first finds an unreferenced stream in a
+// committed state, and then checks for readers. A reader first registers, and then checks that the
+// blob is still referenced (content.go). At least one of them sees the other.
 type cleaner struct {
 	db *DB
 
 	mu sync.Mutex // guards the fields below; never held while a command runs
-	// uploads maps each stream of an upload that has not ended to its owner.
+	// uploads maps each stream of an active upload to its owner.
 	uploads map[blob.Number]*Uploads
 	// readers counts the open readers of each stream.
 	readers map[blob.Number]int
-	skipped bool // a content was skipped because it has a reader
+	skipped bool // a stream was skipped because it has a reader
 	running bool // the goroutine is running
 	rerun   bool // the goroutine must make another pass
 	closed  bool

@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplyClusterTx writes the documents of one cluster-wide transaction, which the cluster has
-// already committed and which can no longer be rejected. It applies each transaction only once,
-// because the store records the transaction's Raft log index together with the documents.
-// Transactions must therefore be applied in the order of the Raft log.
+// ApplyClusterTx writes the documents of one cluster-wide transaction, which is already committed
+// and can no longer be rejected. It applies each transaction only once, because the store records
+// the transaction's Raft log index together with the documents. Transactions must therefore be
+// applied in the order of the Raft log.
 type ApplyClusterTx struct {
 	Tx     docstore.ClusterTx // identifies the transaction; Run sets Nth for each document
 	Writes []ClusterTxWrite

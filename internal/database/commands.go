@@ -139,9 +139,9 @@ type Batch struct {
 	Etag   int64 // the database's last etag after the commands have run
 
 	// These fields order the Batch commands that are submitted with Begin (begin.go). The committer
-	// owns them. after is the Batch that must be applied before this one, or nil.
-	after *Batch
-	ranIn *storage.WriteTx // the transaction of the last run, if it succeeded
+	// owns them. predecessor is the Batch that must be applied before this one, or nil.
+	predecessor *Batch
+	ranIn       *storage.WriteTx // the transaction of the last run, if it succeeded
 	// outOfOrder reports whether the last run failed with errOutOfOrder.
 	outOfOrder bool
 }

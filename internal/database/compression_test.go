@@ -22,7 +22,7 @@ type compressedDB struct {
 	texts  map[string]string
 	// the number of orders written so far, which selects the next ID
 	next   int
-	states []map[string]string // states[n] has the expected texts after n calls of write
+	states []map[string]string // states[n] holds the expected texts after n calls of write
 }
 
 func openCompressed(t *testing.T, o database.Options) *compressedDB {

@@ -54,8 +54,8 @@ func (db *DB) OpenConsumer(ctx context.Context, name string) (*Consumer, error) 
 	return c, nil
 }
 
-// RemoveConsumer unregisters a consumer, so that the tombstones that only it needed can be purged.
-// It succeeds even if the consumer does not exist. A running consumer learns of its removal from
+// RemoveConsumer unregisters a consumer, so the tombstones kept only for it can be purged. It
+// succeeds even if the consumer does not exist. A running consumer learns of its removal from
 // Acknowledge.
 func (db *DB) RemoveConsumer(ctx context.Context, name string) error {
 	return db.Do(ctx, &unregisterConsumer{name: name})

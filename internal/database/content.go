@@ -22,8 +22,8 @@ type ContentReader struct {
 	err        error
 }
 
-// OpenContent returns a reader for a content. The caller must close it. OpenContent returns a
-// *blob.MissingError if the content does not exist.
+// OpenContent returns a reader for the blob with hash h. The caller must close it. OpenContent
+// returns a *blob.MissingError if the content does not exist.
 func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
 	// Check the staged uploads (see Uploads.Stage) before the stored blobs. An upload that is
 	// attached in the meantime becomes a stored blob before it stops being staged, so one of the

@@ -139,7 +139,7 @@ type DB struct {
 	options       Options                  // as passed to Open
 	recorder      atomic.Pointer[recorder] // nil unless a recording is active
 	closing       chan struct{}
-	signalClosing func() // closes the channel closing; idempotent
+	signalClosing func() // closes DB.closing; idempotent
 
 	lastRefusal       atomic.Pointer[refusal] // nil if storage accepted the last write
 	commitSignal      commitSignal

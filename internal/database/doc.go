@@ -37,7 +37,7 @@
 // (purge.go).
 //
 // A snapshot can be leased so that several requests read the same state (lease.go), and a Batch can
-// require that the data that its caller has read is unchanged (read_set.go).
+// require that the data read by its caller is unchanged (read_set.go).
 //
 // Commands can be recorded to a file (recorder.go, in the format of package recording) and replayed
 // (replay.go).
@@ -47,8 +47,8 @@
 // removes contents that no attachment references.
 //
 // The comments use these terms:
-//   - The known vector of a replica is the change vector that covers the writes that the replica
-//     has (docstore.Store.KnownVector). The settled vector covers the writes that every replica has
+//   - The known vector of a replica is a change vector covering all writes that it has
+//     (docstore.Store.KnownVector). The settled vector covers the writes that every replica has
 //     (docstore.Store.SettledVector).
 //   - A deletion marker is the tombstone of a document, the record of a removed revision, or a
 //     deleted range of a time series.

@@ -13,8 +13,7 @@ func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("database %q is closed", e.Name) }
 
-// LeaseEndedError reports that a request names a leased snapshot (lease.go) by a token whose lease
-// has ended or never existed.
+// LeaseEndedError reports a snapshot token whose lease (lease.go) has ended or never existed.
 type LeaseEndedError struct{}
 
 func (*LeaseEndedError) Kind() fault.Kind { return fault.NotFound }
@@ -60,8 +59,8 @@ func (e *RecordingStateError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RecordingStateError) Error() string { return e.Reason }
 
-// RecordingStoppedError reports a recording that was stopped by an error. The file has the earlier
-// commands, although its end may be missing.
+// RecordingStoppedError reports a recording that was stopped by an error. The file contains the
+// earlier commands, although its end may be missing.
 type RecordingStoppedError struct {
 	File string
 	Err  error

@@ -159,7 +159,7 @@ func (r *retryCheck) isUnknownChange(e changevector.Entry) bool {
 }
 
 // UnsafeRetryError reports a retry that could be applied twice. Nothing was written on this node.
-// Nodes has the tags of the other nodes that may have applied the write.
+// Nodes lists the tags of the other nodes that may have applied the write.
 type UnsafeRetryError struct {
 	ID     receipt.ID
 	Nodes  []string

@@ -27,8 +27,8 @@ const (
 	// commands that a batch takes from the queue at once; it then decides again whether to take
 	// more
 	takeCountMax = 16
-	// largeBatchCount is the number of commands that justify a journal write of their own, unless
-	// more commands remain queued than the batch has; see batch.isLargeEnough.
+	// largeBatchCount is how many commands justify a journal write of their own, unless more
+	// commands remain queued than the batch has; see batch.isLargeEnough.
 	largeBatchCount = 32
 	largeBatchBytes = 1 << 20 // bytes of documents that justify a journal write of their own
 	// mergeBytesMax is the size at which a batch takes no more commands, because a larger batch
@@ -91,8 +91,8 @@ const (
 	// uploadBufferBytesMax limits the upload data that one request keeps in memory until its
 	// command runs. The rest is written in advance.
 	uploadBufferBytesMax = 8 << 20
-	// stagedBytesMin is the size from which a content is staged (see Uploads.Stage). A smaller
-	// content delays later writes no longer than a full replication batch does.
+	// stagedBytesMin is the size from which an upload is staged (see Uploads.Stage). A smaller one
+	// delays later writes no longer than a full replication batch does.
 	stagedBytesMin = 2 << 20
 	// cleanChunksMax limits the chunks that one transaction removes, because other commands wait
 	// for it.

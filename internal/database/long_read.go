@@ -40,8 +40,8 @@ func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 	return l.db.ViewLease(l.token, fn)
 }
 
-// OpenContent returns a reader for a content in the snapshot. The caller must close it. OpenContent
-// returns a *blob.MissingError if the snapshot has no such content.
+// OpenContent returns a reader for a blob in the snapshot. The caller must close it. OpenContent
+// returns a *blob.MissingError if the snapshot contains no such blob.
 func (l *LongRead) OpenContent(h blob.Hash) (*ContentReader, error) {
 	b, err := l.db.lookUpContent(h, l.View)
 	if err != nil {

@@ -103,7 +103,7 @@ type step struct {
 }
 
 // nextStep draws a command to run on the state m. Each of the methods that it calls receives a
-// clone of m as after, and applies the expected effect of its command to that clone.
+// clone of m, and applies the expected effect of its command to that clone.
 func (m *model) nextStep(random *rand.Rand) step {
 	after := m.clone()
 	switch n := random.IntN(100); {

@@ -51,11 +51,11 @@ func (db *DB) StartRecording(name string) error {
 	return nil
 }
 
-// isRecordingName reports whether StartRecording accepts name. c|0x20 converts an ASCII letter to
-// lower case.
+// isRecordingName reports whether StartRecording accepts name.
 func isRecordingName(name string) bool {
 	const punctuation = "._-"
 	for _, c := range []byte(name) {
+		// c|0x20 converts an ASCII letter to lower case.
 		if (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') && strings.IndexByte(punctuation, c) < 0 {
 			return false
 		}

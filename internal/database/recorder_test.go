@@ -239,8 +239,8 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	}
 }
 
-// A recording has every acknowledged command of concurrent writers, even if it is stopped during
-// further writes.
+// A recording contains every acknowledged command of concurrent writers, even if it is stopped
+// during further writes.
 func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))

@@ -18,8 +18,8 @@ type Replicas interface {
 	// Throttle delays the next batch of a bulk load (see RunLoad) while the majority lags. It fails
 	// only if ctx ends.
 	Throttle(ctx context.Context) error
-	// Stage copies an uploaded content to the other replicas before a command attaches it. It is
-	// best effort, and fails only if ctx ends.
+	// Stage copies an upload to the other replicas before a command attaches it. It is best effort,
+	// and fails only if ctx ends.
 	Stage(ctx context.Context, h blob.Hash) error
 }
 
@@ -114,7 +114,7 @@ type writeTracker struct {
 	hasWrites bool
 }
 
-// trackerFromContext returns the tracker that ctx has for this database, or nil.
+// trackerFromContext returns this database's tracker in ctx, or nil.
 func (db *DB) trackerFromContext(ctx context.Context) *writeTracker {
 	if t, ok := ctx.Value(trackerKey{}).(*writeTracker); ok && t.replicaID == db.id {
 		return t

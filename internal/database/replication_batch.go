@@ -13,7 +13,7 @@ import (
 // ReplicationBatch stores a batch of changes from another replica, together with the new position
 // in that replica's feed, in one transaction. Applying the same changes again is harmless.
 //
-// It fails with a *blob.MissingError, and stores nothing, if an attachment content is neither
+// It fails with a *blob.MissingError, and stores nothing, if an attachment's content is neither
 // stored, nor uploaded, nor listed in Lost. That happens if the content was removed after the
 // receiver had checked for it.
 type ReplicationBatch struct {
@@ -60,7 +60,7 @@ func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	if position != b.From && b.External == nil {
-		return fault.Errorf(fault.Conflict, "a batch of replica %s begins at %+v, and the one before ended at %+v",
+		return fault.Errorf(fault.Conflict, "a batch of replica %s begins at %+v, but the previous batch ended at %+v",
 			b.Source, b.From, position)
 	}
 	if err := store.AdvanceSettled(tx, b.Settled); err != nil {
@@ -100,9 +100,9 @@ func (b *ReplicationBatch) advanceFurthest(tx *storage.WriteTx, store *bundle.St
 	return store.SetReplicaPosition(tx, b.FurthestKey, b.To)
 }
 
-// apply stores the items. It holds a reference to each attachment content meanwhile, so that no
-// item removes a content that a later item needs. An item that does not advance the last etag has
-// changed nothing, and counts as Repeated.
+// apply stores the items. It holds a reference to each attachment's blob meanwhile, so no item
+// removes a blob that a later item needs. An item that does not advance the last etag has changed
+// nothing, and counts as Repeated.
 func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
 	retained, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {

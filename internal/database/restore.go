@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the commands of an import, which store data as it was in another database.
+// This file contains the commands of an import, which store data as it was in another database.
 
 // Restore stores an imported document with its attachments.
 type Restore struct {
@@ -188,9 +188,9 @@ func splitInConflict(err error) (bool, error) {
 // SizeBytes implements Command.
 func (c *RestoreCounters) SizeBytes() int { return (&ChangeCounters{ID: c.ID, Ops: c.Ops}).SizeBytes() }
 
-// RestoreSeries writes imported time series entries. The entries are as the source of the import
-// stored them, so those of an incremental series are merged instead of being added as increments.
-// The document keeps its last-modified time.
+// RestoreSeries writes imported time series entries. The entries are in the source's stored form,
+// so in an incremental series they are merged instead of being added as increments. The document
+// keeps its last-modified time.
 type RestoreSeries struct {
 	ID, Name   string
 	Entries    []timeseries.Entry

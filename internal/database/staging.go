@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// Stage copies a large content of these uploads to the other replicas before a command attaches it.
-// Otherwise replication would have to transfer the content with that command, and all later writes
-// would wait behind it. Stage does nothing for a small content.
+// Stage copies a large upload to the other replicas before a command attaches it. Otherwise
+// replication would have to transfer the content with that command, and all later writes would wait
+// behind it. Stage does nothing for a small upload.
 //
 // DB.OpenContent finds the content from now until u is closed, although nothing references it yet.
 // The errors are the same as for DB.Do.

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Uploads manages the attachment contents that one request uploads. A long content is written in
+// Uploads manages the attachment contents that one request uploads. A large upload is written in
 // advance, in parts of uploadPartBytes, each in its own transaction before the command that
 // attaches it. So it may be larger than memory. The last part, its tail, normally stays in memory
 // (bundle.Content.Rest), and is written by that command.
@@ -32,7 +32,7 @@ type Uploads struct {
 // contents has completed.
 func (db *DB) NewUploads() *Uploads { return &Uploads{db: db} }
 
-// Close releases the data that was written in advance and that no command has attached.
+// Close releases the data written in advance, unless a command has attached it.
 func (u *Uploads) Close() {
 	if len(u.numbers) > 0 {
 		u.db.cleaner.endUploads(u)
@@ -40,15 +40,15 @@ func (u *Uploads) Close() {
 	}
 }
 
-// Upload receives one content through Write calls. It is for callers that get the content piece by
-// piece, and have no io.Reader to pass to Uploads.Read. Unlike Read, it does not copy the content
-// to the other replicas (see Uploads.Stage).
+// Upload receives one attachment's content through Write calls. It is for callers that get the
+// content piece by piece, and have no io.Reader to pass to Uploads.Read. Unlike Read, it does not
+// copy the content to the other replicas (see Uploads.Stage).
 type Upload struct {
 	uploadState
 	part []byte // up to uploadPartBytes that are not written yet
 }
 
-// Begin starts the upload of another content.
+// Begin starts another upload.
 func (u *Uploads) Begin() *Upload {
 	return &Upload{uploadState: uploadState{uploads: u, hash: sha256.New()}}
 }
@@ -75,9 +75,9 @@ func (u *Upload) Finish(ctx context.Context) (bundle.Content, error) {
 	return u.finish(ctx, u.part)
 }
 
-// Flush writes the buffered tails of the given contents in one transaction, so that many short
-// contents cost only one write. It updates the contents in place. Afterwards each content has a
-// Number in the blob store, even if the content is empty.
+// Flush writes the buffered tails of the given contents in one transaction, so that many small
+// uploads cost only one write. It updates the contents in place. Afterwards each has a Number in
+// the blob store, even if it is empty.
 func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
@@ -107,8 +107,8 @@ func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 // partPool holds the buffers that uploads are read into.
 var partPool = sync.Pool{New: func() any { return new([uploadPartBytes]byte) }}
 
-// Read reads a content from the reader to its end, and stages it (see Stage). It returns the
-// reader's errors unchanged, and the errors of Do.
+// Read uploads the reader's data up to EOF, and stages it (see Stage). It returns the reader's
+// errors unchanged, and the errors of Do.
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
 	part, _ := partPool.Get().(*[uploadPartBytes]byte)
 	defer partPool.Put(part)
@@ -149,7 +149,7 @@ func fill(p []byte, from io.Reader) (n int, eof bool, err error) {
 	return n, false, nil
 }
 
-// uploadState holds the state of one content that is being uploaded.
+// uploadState holds the state of one upload in progress.
 type uploadState struct {
 	uploads *Uploads
 	hash    hash.Hash

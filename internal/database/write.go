@@ -85,8 +85,8 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // The next committer runs its batch on top of this one while this one is being written.
 //
 // Two things must happen before handOver, while no other batch can run: queuing the change events,
-// which keeps them in commit order, and taking from the store what this batch has touched and
-// whether it left attachment contents for the cleaner.
+// which keeps them in commit order, and reading from the store which collections the batch touched
+// and whether it left attachment contents for the cleaner.
 func (db *DB) commitBatch() {
 	start, throttlesBefore := db.batchLog.now(), db.env.Throttles()
 	db.ExpireSnapshots()

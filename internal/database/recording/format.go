@@ -37,19 +37,19 @@ type Kind uint8
 // big-endian. The values 8 and 9 are not used. docs/format/recording.md has the details.
 const (
 	Other Kind = 0 // cannot be replayed; no fields
-	// Put has the requested ID, the ID under which the document was stored (empty if the put was
-	// rejected), the precondition, the separator of ID parts, and the document as JSON text.
+	// Put contains the requested ID, the ID under which the document was stored (empty if the put
+	// was rejected), the precondition, the separator of ID parts, and the document as JSON text.
 	Put          Kind = 1
 	Delete       Kind = 2 // ID, precondition
 	DeletePrefix Kind = 3 // prefix
 	Batch        Kind = 4 // one field per command: its kind in one byte, then its fields
-	// NextHiLo has the fields of docstore.HiLoRequest: the tag (the ID prefix, such as "users"),
-	// the size of the client's previous range, the time of that range (nanoseconds since 1970, or
-	// empty), and the highest number used.
+	// NextHiLo contains the fields of docstore.HiLoRequest: the tag (the ID prefix, such as
+	// "users"), the size of the client's previous range, the time of that range (nanoseconds since
+	// 1970, or empty), and the highest number used.
 	NextHiLo   Kind = 5
 	ReturnHiLo Kind = 6 // tag as in NextHiLo, last number used, end of the range
-	// Counters has the document ID, followed by one field per operation: its kind in one byte (0
-	// get, 1 increment, 2 put, 3 delete), the delta or value, and the name.
+	// Counters contains the document ID, followed by one field per operation: its kind in one byte
+	// (0 get, 1 increment, 2 put, 3 delete), the delta or value, and the name.
 	Counters Kind = 7
 	// document ID, series name, deleted ranges (first and last time of each), appended entries,
 	// increments

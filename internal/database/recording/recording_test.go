@@ -43,8 +43,8 @@ func drawEntry(t *rapid.T) recording.Entry {
 }
 
 // The reader returns the appended entries, no matter how the input is split into reads. The file is
-// cut at the random offset end. At the first entry that is not complete, Next must return io.EOF if
-// the cut is exactly at the start of that entry, and a *TruncatedError otherwise.
+// cut at a random offset. At the first entry that is not complete, Next must return io.EOF if the
+// cut is exactly at the start of that entry, and a *TruncatedError otherwise.
 func TestReader_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := recording.AppendHeader(nil, testHeader())
@@ -100,10 +100,9 @@ func TestReader_DetectsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// Byte 8 of a file is the low byte of its format version.
 func TestNewReader_RefusesALaterVersion(t *testing.T) {
 	file := recording.AppendHeader(nil, testHeader())
-	file[8] = 2
+	file[8] = 2 // the low byte of the format version
 	_, err := recording.NewReader(bytes.NewReader(file))
 	if newer := (*recording.NewerFormatError)(nil); !errors.As(err, &newer) || newer.Found != 2 {
 		t.Errorf("got %v, want *NewerFormatError", err)
