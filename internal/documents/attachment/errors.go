@@ -7,8 +7,8 @@ import (
 )
 
 // VectorMismatch returns the error, of kind fault.Conflict, for an attachment that does not have
-// the expected change vector. An empty expected means that the attachment was required not to
-// exist, and an empty actual means that it does not exist.
+// the expected change vector. An empty expected vector means that the attachment must not exist,
+// and an empty actual vector that it does not exist.
 func VectorMismatch(document, name, expected, actual string) error {
 	found := "has change vector " + actual
 	if actual == "" {

@@ -21,7 +21,7 @@ type Store struct {
 // New returns a store that keeps attachment contents in blobs.
 func New(blobs *blob.Store) *Store { return &Store{rows: newRowsTable(), blobs: blobs} }
 
-// Attachment is a named reference to a content.
+// Attachment is a named reference to a blob.
 type Attachment = attachrow.Attachment
 
 // Get returns an attachment of the document with the given lower-case ID. The name is

@@ -23,8 +23,8 @@ func CheckNames(name, contentType string) error {
 }
 
 // checkString validates text, which is a name or a content type. label says which of the two it is,
-// for the error message. That message has the limit of 512 bytes built in, which is the value of
-// both NameBytesMax and ContentTypeBytesMax.
+// for the error message. That message hard-codes 512 bytes, the value of both NameBytesMax and
+// ContentTypeBytesMax.
 func checkString(label, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {
@@ -88,8 +88,8 @@ func (s *Store) firstName(tx storage.Tx, documentID []byte) (string, error) {
 	return "", nil
 }
 
-// RetainForRevision takes a reference to each content in a revision's attachment list, and returns
-// the number of references taken.
+// RetainForRevision takes a reference to each blob in a revision's attachment list, and returns the
+// number of references taken.
 func (s *Store) RetainForRevision(tx *storage.WriteTx, list []byte) (int64, error) {
 	attachments, err := ParseList(list)
 	if err != nil || len(attachments) == 0 {

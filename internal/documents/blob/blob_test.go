@@ -54,7 +54,7 @@ func (m *modelTest) update(t *rapid.T, fn func(tx *storage.WriteTx)) {
 	must(t, m.env.Update(func(tx *storage.WriteTx) error { fn(tx); return nil }))
 }
 
-// upload writes a content with one transaction per chunk, and does not finish the upload. There are
+// upload writes a stream with one transaction per chunk, and does not finish the upload. There are
 // only two seeds and four lengths, so that uploads often have equal contents.
 func (m *modelTest) upload(t *rapid.T) {
 	length := rapid.SampledFrom([]int{0, 5000, blob.ChunkBytes, 2*blob.ChunkBytes + 7}).Draw(t, "length")

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check reads every blob and yields an error for each inconsistency: a content that does not match
+// Check reads every blob and yields an error for each inconsistency: content that does not match
 // its hash, a chunk that belongs to no stream, or a stream that is both a blob and unreferenced. It
 // cannot verify the reference counts, because only the caller knows what holds the references.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {

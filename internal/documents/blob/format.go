@@ -47,7 +47,7 @@ const (
 // ChunkBytes is the number of content bytes in one chunk row.
 const ChunkBytes = blobrow.ChunkBytes
 
-// Hash is the SHA-256 hash of a content.
+// Hash is the SHA-256 hash of a blob's content.
 type Hash = blobrow.Hash
 
 // ParseHash parses the output of Hash.String, and reports whether text is valid.

@@ -27,8 +27,8 @@ func (n Number) chunkKey(index int) []byte {
 	return blobrow.AppendChunkKey(nil, uint64(n), uint32(index))
 }
 
-// Blob describes one stored content. Length is its size in bytes, References is its reference
-// count, and Number is the stream that holds its chunks.
+// Blob describes one stored blob. Length is its size in bytes, References is its reference count,
+// and Number is the stream that holds its chunks.
 type Blob struct {
 	Hash       Hash
 	Length     int64

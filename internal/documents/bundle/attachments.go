@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Attachment is a named reference to a content.
+// Attachment is a named reference to a blob.
 type Attachment = attachment.Attachment
 
-// PutAttachment describes a content to attach to a document.
+// PutAttachment describes the content to attach to a document.
 type PutAttachment struct {
 	DocumentID  string
 	Name        string
@@ -26,7 +26,7 @@ type AttachResult struct {
 	DocumentVector string // the new change vector of the document
 }
 
-// PutAttachment attaches a content to a document, replacing any attachment with the same name. The
+// PutAttachment attaches in.Content to a document, replacing any attachment with the same name. The
 // attachment gets the next etag, and the document gets the one after it.
 //
 // These errors are returned before anything is written: the errors of attachment.CheckNames, a

@@ -8,10 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Census is one part of the list of documents that another replica has. A replica that was
-// disconnected for so long that the others purged tombstones without it uses a census to find the
-// deletes that it has missed. The part covers the IDs after the field After, up to and including
-// Upto. Replicas exchange it as JSON.
+// Census is one part of another replica's list of documents. If a replica was disconnected for so
+// long that the others purged tombstones without it, it uses a census to find the missed deletes.
+// The part covers the IDs in the range (After, Upto]. Replicas exchange it as JSON.
 type Census struct {
 	After, Upto string   // lower-case IDs; an empty Upto means no upper bound
 	IDs         []string // sorted

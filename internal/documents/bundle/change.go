@@ -48,6 +48,6 @@ func (c *Change) VectorText() []byte {
 	}
 }
 
-// DocumentID returns the ID of the document that the change belongs to. c.Kind must be in the set
-// of kinds External. For counters and time series, the ID is in lower case.
+// DocumentID returns the ID of the document that the change belongs to. c.Kind must be one of the
+// External kinds. For counters and time series, the ID is in lower case.
 func (c *Change) DocumentID() string { return rowDocumentID(c.Kind, &c.Row) }

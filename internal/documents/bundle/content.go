@@ -65,7 +65,7 @@ func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 func (s *Store) Blobs() *blob.Store { return s.blobs }
 
 // TakeReleased reports whether a write since the last call may have left garbage for
-// blob.Store.Clean, for example by releasing the last reference to a content. It resets that flag.
+// blob.Store.Clean, for example by releasing the last reference to a blob. It resets that flag.
 // Only the writer may call it.
 func (s *Store) TakeReleased() bool {
 	released := s.mayHaveGarbage

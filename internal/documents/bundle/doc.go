@@ -28,8 +28,8 @@
 //     (docstore/tentative.go).
 //   - The version of a change vector is the list of its writes, in a form that is the same in every
 //     group (changevector.Vector.Version). The version of a document, in contrast, is one of its
-//     states. A holder entry is an entry of a change vector that names a group that already has the
-//     vector's version (changevector.HolderTag).
+//     states. A holder entry in a change vector names a group that already has the vector's version
+//     (changevector.HolderTag).
 //
 // A call of mutation.Is guards a deliberate bug for mutation testing, and is false in normal
 // builds.

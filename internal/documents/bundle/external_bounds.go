@@ -116,9 +116,9 @@ func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]Validat
 	return accepted, nil
 }
 
-// AheadError reports an external change that claims to contain a write of this group that this
-// replica does not have. ID is the ID of the change's document, and Entry is the entry of its
-// change vector that names the write.
+// AheadError reports an external change whose change vector names a write of this group that this
+// replica lacks. ID is the ID of the change's document, and Entry is the entry of its change vector
+// that names the write.
 type AheadError struct {
 	ID    string
 	Entry changevector.Entry

@@ -86,7 +86,7 @@ func (s *Store) ContentHashes(tx storage.Tx, id string) (map[blob.Hash]bool, err
 // replicated in their stored form and merged on arrival.
 func (k Kind) isExtensionRow() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
 
-// versionFingerprint returns the value that a holder entry has for a version; see
+// versionFingerprint returns the value that identifies a version in a holder entry; see
 // changevector.Fingerprint. r is used only for counter and time series rows, whose version alone
 // does not determine their content.
 func versionFingerprint(version changevector.Vector, kind Kind, r *row.Row) int64 {
@@ -126,9 +126,9 @@ func replaceRowVector(kind Kind, r *row.Row, vector string) []byte {
 	return row.Append(nil, r.Kind(), fields...)
 }
 
-// MakeExternalItem is like MakeItem for a database outside the group. from and to are the IDs that
-// holder entries use for the sending and the receiving group. The item's change vector consists of
-// the change's version and its holders, including from.
+// MakeExternalItem is like MakeItem for a database outside the group. The two ID arguments identify
+// the sending and the receiving group in holder entries. The item's change vector consists of the
+// change's version and its holders, including the sending group.
 //
 // ok is false if the other group already has the change, or if the change must stay in this
 // cluster: see StaysInCluster. Of a HiLo document, only the document itself is sent, and not its

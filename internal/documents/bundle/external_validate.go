@@ -86,9 +86,9 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 }
 
 // normalizeVector reduces vi.vector to its version, plus the holder entries that refer to this
-// version. In place of an etag, a holder entry has a number that identifies the version that the
-// group holds (changevector.Fingerprint); entries with any other number are dropped. r is the
-// item's row if it is a counter or time series row, and nil otherwise.
+// version. In place of an etag, a holder entry stores a fingerprint of the group's version
+// (changevector.Fingerprint); entries with any other fingerprint are dropped. r is the item's row
+// if it is a counter or time series row, and nil otherwise.
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
 	if len(version) == 0 {
@@ -105,8 +105,8 @@ func (vi *ValidatedItem) DropOtherHolders(sender string) {
 	vi.vector = slices.DeleteFunc(vi.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
-// validateDocument validates an item of any kind other than a counter or time series row, and
-// clears the flags that another group may not set. Its parameter and results are those of Validate.
+// validateDocument implements Validate for all kinds except counter and time series rows. It also
+// clears the flags that another group may not set.
 func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
 	// Treat a conflicting version as a plain document or tombstone, because this database decides
 	// for itself whether the version conflicts.
@@ -242,8 +242,8 @@ func isJSONKind(text []byte, kind, elementKind jsondoc.Kind) bool {
 	return true
 }
 
-// validateExtensionRow validates a counter group, a time series segment or a deleted range, and
-// sets vi.DocumentID from the row. Its parameter and results are those of Validate.
+// validateExtensionRow implements Validate for a counter group, a time series segment or a deleted
+// range. It sets vi.DocumentID from the row.
 func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
 	problem := map[Kind]func(*row.Row) string{
 		Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem,

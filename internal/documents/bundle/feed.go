@@ -45,7 +45,7 @@ func NewKinds(list ...Kind) (set Kinds) {
 	return set
 }
 
-// rowsByKind has, for each kind, a function that returns its rows in etag order.
+// rowsByKind holds, for each kind, a function that returns its rows in etag order.
 var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequence, error){
 	Documents: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
 		return s.ChangeFeed().DocumentRows(tx, after)
@@ -141,8 +141,8 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 }
 
 // next returns the source whose next row has the lowest etag. limit is the lowest etag among the
-// other sources, so the rows of lowest up to limit come next in the feed. next returns nil when all
-// sources are exhausted.
+// other sources, so the returned source's rows up to limit come next in the feed. next returns nil
+// when all sources are exhausted.
 func (m *feedMerger) next() (lowest *feedSource, limit uint64) {
 	lowestEtag := uint64(math.MaxUint64)
 	limit = lowestEtag

@@ -8,8 +8,8 @@ import (
 
 // The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
 //
-// A content is the bytes of an attachment. Package blob stores each content once, and counts the
-// references that attachments and revisions have to it.
+// Package blob stores identical attachment content once, and counts the references from attachments
+// and revisions.
 
 // OnDocumentDeleted deletes the extensions of a deleted document, whose extension lists were e.
 // Counters and time series get replicated deletes of their own, with etags from stamps. stamps is
@@ -74,7 +74,7 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 }
 
 // OnRevisionAdded returns the lists to store in a new revision of a document whose lists are e. It
-// takes a reference to each content in the attachment list. It replaces the list of counters with
+// takes a reference to each blob in the attachment list. It replaces the list of counters with
 // their current values, and the list of time series with their summaries (see seriesSnapshot). It
 // also returns the number of etags that the revision's attachments take, which is one each.
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {

@@ -29,8 +29,8 @@ type Probe struct {
 }
 
 // NextCounterProbe reads up to groupsMax counter groups and returns their settled parts, which may
-// be none. It also returns the row key to pass as from in the next call, or nil at the end. A nil
-// from starts at the first group.
+// be none. It also returns the row key at which the next call resumes, or nil at the end. A nil key
+// starts at the first group.
 func (s *Store) NextCounterProbe(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (Probe, []byte, error) {

@@ -92,8 +92,8 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	return s.applyExtensionRow(tx, item)
 }
 
-// reissueAttachments gives a change vector of the current epoch to those attachments of a document
-// that the ended epoch wrote with an etag above end.Etag. A write that was lost in the rollback had
+// reissueAttachments gives a change vector of the current epoch to each of a document's attachments
+// written in the ended epoch with an etag above end.Etag. A write that was lost in the rollback had
 // the same etag. If an attachment kept its old vector, a lost version of the document would
 // therefore seem to have seen the attachment and deleted it; see mergeAttachments.
 func (s *Store) reissueAttachments(tx *storage.WriteTx, id string, end changevector.Entry) error {

@@ -213,8 +213,7 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	return out, nil
 }
 
-// HasContent reports whether the content, that is, the bytes of an attachment, with the given hash
-// is stored.
+// HasContent reports whether the attachment content with the given hash is stored.
 func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 	_, ok, err := s.blobs.Get(tx, h)
 	return ok, err
@@ -314,7 +313,7 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 }
 
 // applyWithAttachments applies a version of a document when that version or the local one has
-// attachments. It holds a temporary reference to each content of both versions until it is done,
+// attachments. It holds a temporary reference to each blob of both versions until it is done,
 // because the losing version may be kept as a revision. It takes one more reference for each
 // attachment of the result, which the stored attachment then owns.
 func (s *Store) applyWithAttachments(

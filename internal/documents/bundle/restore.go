@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ContentLookup finds the content, that is, the bytes, of an imported or replicated attachment. It
-// returns them as an upload: chunks that have been written to the blob store, but are not yet a
-// blob that can be looked up by its hash. It returns false if that content was not received.
+// ContentLookup finds the content of an imported or replicated attachment. It returns it as an
+// upload: chunks that have been written to the blob store, but are not yet a blob that can be
+// looked up by its hash. It returns false if that content was not received.
 type ContentLookup func(h blob.Hash) (Content, bool)
 
 // RestoredDocument is a document from another database or a dump, with its attachments.
@@ -165,7 +165,7 @@ func (s *Store) hasSameAttachments(tx storage.Tx, key []byte, list []Attachment)
 }
 
 // replaceAttachments replaces all attachments of a document with list, and returns the new
-// attachment list for its metadata. The caller must have taken a reference to each content.
+// attachment list for its metadata. The caller must have taken a reference to each blob.
 func (s *Store) replaceAttachments(tx *storage.WriteTx, key []byte, list []Attachment) ([]byte, error) {
 	return s.putAttachments(tx, key, list, false)
 }

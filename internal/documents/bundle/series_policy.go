@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DueSeries yields the time series, of all documents, that the policies in config require to be
-// rolled up or trimmed at the time now. To resume an earlier iteration, the caller passes the last
-// series that it saw as last; nil starts at the beginning. The sequence ends at the first error.
+// DueSeries yields the time series, of all documents, that are due for a rollup or trimming under
+// the policies in config. It resumes after the given series, or starts at the beginning if that is
+// nil. The sequence ends at the first error.
 func (s *Store) DueSeries(
 	tx storage.Tx, config *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) iter.Seq2[seriesstore.Record, error] {

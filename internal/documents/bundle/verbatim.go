@@ -13,10 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the operations that logical backups and their restores need. A logical backup holds
-// documents and extensions read from the change feed, not the pages of the data file.
+// This file contains the operations that logical backups and their restores need. A logical backup
+// holds documents and extensions read from the change feed, not the pages of the data file.
 
-// PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutVerbatim.
+// PutVerbatim stores a document exactly as it appears in a backup; see docstore.Store.PutVerbatim.
 // Afterwards the document has the attachments that d.Extensions lists, and any stored counters or
 // time series that d.Extensions does not list are deleted. By setting isNew, the caller promises
 // that nothing is stored under the ID. If the content of an attachment is unavailable, PutVerbatim
@@ -48,8 +48,9 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents C
 	return s.SyncExtensionLists(tx, d.ID)
 }
 
-// PutTombstoneVerbatim stores a tombstone exactly as a backup has it. It removes the document's
-// attachments (through OnDocumentRecreated), counters and time series, but not its revisions.
+// PutTombstoneVerbatim stores a tombstone exactly as it appears in a backup. It removes the
+// document's attachments (through OnDocumentRecreated), counters and time series, but not its
+// revisions.
 func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *docstore.Tombstone) error {
 	if err := s.OnDocumentRecreated(tx, foldID(t.ID)); err != nil {
 		return err
@@ -82,7 +83,7 @@ func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.E
 	return nil
 }
 
-// subtractNames returns the strings in the JSON array list that are not in the JSON array other.
+// subtractNames returns the strings of the first JSON array that are missing from the second.
 func subtractNames(list, other []byte) (names []string) {
 	all, err := jsondoc.Parse(list)
 	if err != nil { // there is no list

@@ -2,7 +2,7 @@
 // core of the Changes API, through which a connected client receives events as they happen.
 //
 // A Subscription belongs to one client connection, and holds its watches. A watch is a filter that
-// selects changes, such as those of one document or one collection. A Hub passes each change to the
+// selects changes, for example by document or by collection. A Hub passes each change to the
 // subscriptions that have joined it. These types are unrelated to the subscription tasks of package
 // subscription, and to the hubs of replication.
 //

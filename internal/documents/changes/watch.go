@@ -83,7 +83,7 @@ func (ws *watchSet) remove(w Watch) {
 	}
 }
 
-// countPrefix adds delta to the number of watched prefixes that are the given number of bytes long.
+// countPrefix adds delta to the number of watched prefixes of the given length.
 func (ws *watchSet) countPrefix(bytes, delta int) {
 	i, ok := slices.BinarySearchFunc(ws.prefixLengths, bytes, func(l prefixLength, n int) int { return l.bytes - n })
 	if !ok {

@@ -224,7 +224,7 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 	}
 }
 
-// loadNextGroup reads the first group of w.document whose row key is not less than from, and sets
+// loadNextGroup reads the first group of w.document at or after the given row key, and sets
 // w.firstName and w.old from it. It returns the group's counters, or nil if there is no such group.
 func (s *Store) loadNextGroup(tx storage.Tx, w *groupWrite, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {

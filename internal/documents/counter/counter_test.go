@@ -149,10 +149,7 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.close(t)
 }
 
-// Invalid names and invalid parts are rejected before anything is written. The first three
-// operations have an empty name, a name that is not UTF-8, and a name that is too long. The four
-// merges have, in turn, no parts, a part whose First is above its Last, a part whose Removed is
-// above its Last, and parts that are not sorted.
+// Invalid names and invalid parts are rejected before anything is written.
 func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	wantRejected := func(op counter.Op) {
@@ -161,12 +158,15 @@ func TestDo_RejectsInvalidOps(t *testing.T) {
 			t.Errorf("%+v was accepted or used an etag, want it rejected", op)
 		}
 	}
-	wantRejected(counter.Op{Kind: counter.Increment})
-	wantRejected(counter.Op{Kind: counter.Increment, Name: "\xff"})
+	wantRejected(counter.Op{Kind: counter.Increment})               // no name
+	wantRejected(counter.Op{Kind: counter.Increment, Name: "\xff"}) // not UTF-8
 	wantRejected(counter.Op{Kind: counter.Put, Name: strings.Repeat("x", counter.NameBytesMax+1)})
-	wantRejected(counter.Op{Kind: counter.Merge, Name: "n"})
+	wantRejected(counter.Op{Kind: counter.Merge, Name: "n"}) // no parts
+	// First is above Last.
 	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 2, Last: 1}}})
+	// Removed is above Last.
 	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
+	// The parts are not sorted.
 	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
 	if out := r.mustDo(t, "d", counter.Op{Kind: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
 		t.Error("deleting an invalid name changed something")

@@ -21,7 +21,7 @@ type PartRef struct {
 
 // SettledParts returns the live parts whose additions are all included in settled, the change
 // vector of the writes that every replica has. It reads up to groupsMax groups, starting at the
-// group key from, and returns the key to continue at, or nil after the last group.
+// given group key, and returns the key to continue at, or nil after the last group.
 func (s *Store) SettledParts(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (refs []PartRef, next []byte, err error) {

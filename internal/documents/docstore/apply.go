@@ -55,8 +55,8 @@ const (
 // verbApply is the write.verb of Apply, and also of the writes that repair epochs and etags.
 const verbApply = "Apply"
 
-// Apply stores in, unless this replica already has it. settled is this replica's settled vector,
-// including what the sender has reported as settled.
+// Apply stores an incoming version, unless this replica already has it. settled is this replica's
+// settled vector, including what the sender has reported as settled.
 //
 // Replicas send their rows in order, and no tombstone is purged before it is settled. So if nothing
 // is stored under the ID, the version is new, unless this replica already knows its writes. In that
@@ -75,7 +75,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case decision.result == ApplyStored:
 		// decision.vector is for an external version, or for when two replicas each received a
 		// version from another group (see changevector.CompareStates). In the second case, other
-		// replicas may never merge the vectors, so isMerged has this row sent to them.
+		// replicas may never merge the vectors, so isMerged causes this row to be sent to them.
 		if decision.vector != nil {
 			vector, w.isMerged = decision.vector, !in.External
 		}
@@ -120,8 +120,8 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector
 	}, w.finish()
 }
 
-// startApply validates in and loads the stored document. If mergedVersions is true, *in has been
-// replaced by the result of mergeSupersededVersions.
+// startApply validates the incoming version and loads the stored document. If mergedVersions is
+// true, *in has been replaced by the result of mergeSupersededVersions.
 func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, mergedVersions bool) {
 	w, vector = s.validateAndLoad(tx, in)
 	if *in, mergedVersions = w.mergeSupersededVersions(*in, vector); mergedVersions {
@@ -216,7 +216,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decisi
 	return decision
 }
 
-// rankVersions picks the winner between in and the concurrent local version.
+// rankVersions picks the winner between the incoming version and the concurrent local one.
 func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision applyDecision) applyDecision {
 	decision.result, decision.vector = ApplyMerged, mergeStates(vector, decision.localVector)
 	stored := Incoming{
@@ -241,13 +241,13 @@ func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision a
 	return decision
 }
 
-// Contains reports whether the vector known includes v.Local(), the entries made in this group.
+// Contains reports whether the known vector includes v.Local(), the entries made in this group.
 func Contains(known, v changevector.Vector) bool {
 	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// applyAsConflict adds in as a conflicting version, to be resolved later.
+// applyAsConflict adds the incoming version as a conflict, to be resolved later.
 func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
 	s, tx := w.store, w.tx
 	if err := w.finish(); err != nil {
@@ -387,7 +387,8 @@ func (w *write) updateHasRevisions() {
 // HasExtensions is the mask of the flags that indicate extension lists.
 const HasExtensions = docrow.HasExtensions
 
-// applyRemote replaces the local state with in. The write's change vector and time must be set.
+// applyRemote replaces the local state with the incoming version. The write's change vector and
+// time must be set.
 func (w *write) applyRemote(in Incoming) {
 	if in.Data == nil {
 		w.applyTombstone(in.Collection)

@@ -199,11 +199,6 @@ func wantStillDeleted(t *testing.T, r *replica, deleteVectors map[string][]chang
 // Replicas that write independently converge, even if changes arrive late, partially, repeatedly
 // and through other replicas. A document whose last version was deleted does not return, even after
 // the tombstones are purged.
-//
-// Each step draws a number below 16, and does one thing: put (0, 1), delete (2 to 5), purge
-// tombstones (6, 14), sometimes lose the batches in flight on a link (7), send a batch (8 to 10),
-// or deliver one (the rest). At the end, all links deliver their batches, and six rounds of
-// complete batches let every write and every merge reach every replica.
 func TestApply_ReplicasConverge(t *testing.T) {
 	seeds := 60
 	if testing.Short() {
@@ -265,18 +260,18 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					}
 				case 6, 14:
 					purge(r)
-				case 7:
+				case 7: // sometimes lose the batches in flight on a link
 					if rnd.IntN(5) == 0 {
 						links[rnd.IntN(len(links))].inFlight = nil
 					}
-				case 8, 9, 10:
+				case 8, 9, 10: // send a batch
 					l := links[rnd.IntN(len(links))]
 					after := replicas[l.to].receivedEtags[l.from]
 					if n := len(l.inFlight); n > 0 {
 						after = l.inFlight[n-1].upto
 					}
 					l.inFlight = append(l.inFlight, replicas[l.from].readBatch(t, replicas[l.to], after, 1+rnd.IntN(4)))
-				default:
+				default: // deliver a batch
 					if l := links[rnd.IntN(len(links))]; len(l.inFlight) > 0 {
 						replicas[l.to].apply(t, l.from, l.inFlight[0])
 						l.inFlight = l.inFlight[1:]
@@ -292,6 +287,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					replicas[l.to].apply(t, l.from, b)
 				}
 			}
+			// Six rounds of complete batches let every write and every merge reach every replica.
 			for range 6 {
 				for _, l := range links {
 					replicas[l.to].apply(t, l.from, replicas[l.from].readBatch(t, replicas[l.to], replicas[l.to].receivedEtags[l.from], 1000))

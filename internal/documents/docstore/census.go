@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica that was disconnected for so long that the others have purged tombstones cannot learn
+// If a replica was disconnected for so long that the others have purged tombstones, it cannot learn
 // of those deletes from the change feed. Instead it takes a census: it compares its IDs with
 // another replica's. A document whose writes are all settled, but which the other replica lacks,
 // was deleted.
@@ -65,11 +65,10 @@ type OutdatedDocument struct {
 	Recreated      bool // the other replica has a new document with this ID
 }
 
-// FindOutdated returns the documents whose writes are all settled and which are missing from ids,
-// the sorted IDs that another replica has. It examines the IDs in the range (after, upto]. An empty
-// upto means no upper bound.
+// FindOutdated returns the fully settled documents missing from ids, another replica's sorted IDs.
+// It examines the IDs in the range (after, upto]. An empty upto means no upper bound.
 //
-// It also returns settled documents that the other replica has created again. vectors has that
+// It also returns settled documents that the other replica has created again. vectors holds that
 // replica's change vectors in the order of ids, and may be empty.
 func (s *Store) FindOutdated(
 	tx storage.Tx, after, upto string, ids, vectors []string, settled changevector.Vector,

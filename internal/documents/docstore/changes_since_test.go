@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// After random writes, PrefixChanged and CollectionChanged report true exactly if one of the writes
-// since the etag was to the prefix or collection. A document's collection is the first letter of
-// its ID. putOrDelete returns the ID that it wrote, or "" if there was nothing to delete.
+// After random writes, PrefixChanged and CollectionChanged report true if and only if one of the
+// writes since the etag was to the prefix or collection. A document's collection is the first
+// letter of its ID. putOrDelete returns the ID that it wrote, or "" if there was nothing to delete.
 //
 // The test also checks Store.Matches: a precondition taken at that etag still holds if the document
 // was not written since, or if it was missing then and is missing again.

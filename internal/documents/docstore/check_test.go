@@ -83,8 +83,8 @@ func wantTreeValue(t testing.TB, tx storage.Tx, name, key, want string) {
 	}
 }
 
-// Each case has a name, a text that one of the errors from Store.Check must contain, and a function
-// that corrupts the store in a transaction that is then rolled back.
+// Each case has a name, a substring expected in an error from Store.Check, and a function that
+// corrupts the store in a transaction that is then rolled back.
 //
 // Field 5 holds four bytes of flags. For each extension flag that is set, such as HasCounters, a
 // length and a JSON list must follow them.

@@ -27,7 +27,7 @@ type ClusterTx struct {
 
 	// Base is the change vector of the document, or of its tombstone, on the node that proposed the
 	// transaction. It is empty if that node had neither, and nil if it was not recorded. It may
-	// also have the timestamp of the transaction; see Store.ClusterTxBase.
+	// also contain the timestamp of the transaction; see Store.ClusterTxBase.
 	Base *string
 }
 

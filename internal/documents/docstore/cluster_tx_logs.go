@@ -8,10 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A Raft index orders only the transactions of one log. A document can also have transactions of
-// other logs: those of another cluster, of the database whose backup was restored, or of this log
-// before all nodes were rolled back. This file orders a new transaction after those
-// (docs/adr/0115).
+// A Raft index orders only the transactions of one log. A document can also contain transactions
+// from other logs: from another cluster, from the source of a restored backup, or from this log
+// before all nodes were rolled back. This file orders a new transaction after them (docs/adr/0115).
 //
 // The proposing node adds a timestamp entry to ClusterTx.Base, and every replica copies it into the
 // change vector. The entry looks like a transaction of a foreign log whose indexes are Unix
@@ -118,7 +117,7 @@ func (c *ClusterTx) commonEntries() changevector.Vector {
 }
 
 // replacesUnseenTransaction reports whether previous, the change vector of the version that the
-// write replaces on this replica, has an entry of another log that the proposer had not seen.
+// write replaces on this replica, contains an entry of another log that the proposer had not seen.
 //
 // A replica that receives that version after the transaction may rank it higher, and keep its body
 // under the merged change vector. This replica would store the transaction's body under the same
@@ -135,7 +134,7 @@ func (c *ClusterTx) replacesUnseenTransaction(previous changevector.Vector) bool
 	return c.Base != nil && !includesWrites(c.commonEntries(), entries)
 }
 
-// hasForeignClusterTx reports whether v has a cluster-wide transaction that was received from
+// hasForeignClusterTx reports whether v contains a cluster-wide transaction that was received from
 // outside the group.
 func hasForeignClusterTx(v changevector.Vector) bool {
 	return slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag == changevector.ForeignRaftTag && !IsTimestamp(e) })

@@ -30,9 +30,9 @@ func newArticle(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 }
 
 // BenchmarkCompression measures puts and gets of the same orders with and without dictionaries (the
-// boolean of each case). It also measures texts without dictionaries: those of 4 and 32 KiB are
-// long enough to be compressed automatically, and those of 1 KiB are not. The metric row-B is the
-// average size of a row in the table.
+// boolean of each case). It also measures texts without dictionaries: 4 and 32 KiB are long enough
+// for automatic compression, and 1 KiB is not. The metric row-B is the average size of a row in the
+// table.
 func BenchmarkCompression(b *testing.B) {
 	generator := compressiontest.NewOrders(1)
 	random := rand.New(rand.NewPCG(1, 2))

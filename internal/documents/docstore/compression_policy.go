@@ -55,7 +55,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	}
 	for _, name := range in.Collections {
 		if name == "" {
-			return nil, fault.Errorf(fault.Invalid, "compression configuration: a collection has no name")
+			return nil, fault.Errorf(fault.Invalid, "compression configuration: collection names must not be empty")
 		}
 		p.Collections[string(appendFolded(nil, name))] = true
 	}

@@ -15,10 +15,10 @@ type candidate struct {
 
 func (c *candidate) rank() rank { return newRank(&c.Incoming, collectionKey(c.Collection)) }
 
-// mergeSupersededVersions merges the incoming version with each stored conflicting version that it
-// supersedes or that supersedes it (see rank.supersedes), so that resolving the conflict cannot
-// pick a body that a user has already replaced. The result's change vector includes the vectors of
-// the merged versions, so storing it replaces them. The bool reports whether any were merged.
+// mergeSupersededVersions merges the incoming version with each stored conflicting version if
+// either supersedes the other (see rank.supersedes). Resolving the conflict then cannot pick a body
+// that a user has already replaced. The result's change vector includes the vectors of the merged
+// versions, so storing it replaces them. The bool reports whether any were merged.
 func (w *write) mergeSupersededVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
 	if w.err != nil || !w.conflicted {
 		return in, false

@@ -23,7 +23,8 @@ const (
 	Refresh                    // @refresh: the document is written again, without the property
 )
 
-// schedules has each schedule's metadata property, and the tree that lists documents by that time.
+// schedules holds each schedule's metadata property, and the tree that lists documents by that
+// time.
 var schedules = [...]struct{ key, tree string }{
 	Expiration: {"@expires", "expirations"},
 	Refresh:    {"@refresh", "refreshes"},
@@ -176,10 +177,10 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 	return ok, err
 }
 
-// TrackDates examines up to limit documents after the given etag, and adds those with untracked
-// dates to the schedule trees. It returns the etag of the last one examined, and whether it has
-// reached the end. Their rows gain only docrow.HasSchedule (in the first byte of the big-endian
-// flags) and keep their etags, so readers see no change.
+// TrackDates examines up to limit documents after the given etag, and adds any with untracked dates
+// to the schedule trees. It returns the etag of the last one examined, and whether it has reached
+// the end. Their rows gain only docrow.HasSchedule (in the first byte of the big-endian flags) and
+// keep their etags, so readers see no change.
 func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last int64, done bool, err error) {
 	last, done = after, true
 	var untrackedRows [][documentFields][]byte

@@ -15,11 +15,11 @@
 // never need a scan. Bodies may be compressed (compress.go), which is invisible to callers.
 //
 // Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
-// with the higher rank wins (rank.go). A write that is not a user's change of the body ranks as the
-// write that it derives from (origin.go). A delete by the server, such as an expiration, is
-// tentative: it may still lose, so the extensions stay stored at first (tentative.go). A write is
-// known if this replica has received it, and settled if every replica has (replica_vectors.go). If
-// the database has other replicas, a tombstone can be purged only once it is settled (purge.go).
+// with the higher rank wins (rank.go). Any write other than a user's change of the body takes the
+// rank of its origin (origin.go). A delete by the server, such as an expiration, is tentative: it
+// may still lose, so the extensions stay stored at first (tentative.go). A write is known if this
+// replica has received it, and settled if every replica has (replica_vectors.go). If the database
+// has other replicas, a tombstone can be purged only once it is settled (purge.go).
 //
 // The comments use these terms:
 //   - The group is the database's replicas in one cluster. A replica's peers are the other

@@ -78,8 +78,8 @@ func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
 // Otherwise it could pair the old ID with an etag of the new epoch.
 func (s *Store) LastWriter() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
 
-// WriterID returns the ID that the next write has in change vectors. It is for callers that are
-// about to write.
+// WriterID returns the next write's ID in change vectors. It is for callers that are about to
+// write.
 func (s *Store) WriterID() string { return s.epochs.forWrite().ID }
 
 // NextEtag returns the etag that the next write in tx gets.

@@ -55,7 +55,7 @@ func (e Expected) String() string {
 }
 
 // Check returns a *ConflictError unless changeVector matches e. changeVector is the stored vector
-// of the document id, or empty if it does not exist. id and verb are used only in the error.
+// of the document, or empty if it does not exist. id and verb are used only in the error.
 func (e Expected) Check(verb, id, changeVector string) error {
 	var actual []byte
 	if changeVector != "" {

@@ -75,8 +75,8 @@ func (w *write) loadExistingExtensions() {
 	}
 }
 
-// retainExtensions has the extension store preserve the extensions in e for a revision, such as by
-// keeping attachment contents stored. It returns the lists that the revision stores.
+// retainExtensions asks the extension store to preserve the extensions in e for a revision, such as
+// by keeping attachment contents stored. It returns the lists that the revision stores.
 func (w *write) retainExtensions(e Extensions) Extensions {
 	if w.err != nil || w.store.extensionStore == nil || e.Flags() == 0 {
 		return e

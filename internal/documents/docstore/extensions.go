@@ -10,9 +10,9 @@ const verbUpdateExtensions = "UpdateExtensions"
 // revision if the policy keeps them. It does not change the body, and loses to a concurrent change
 // of the body (origin.go).
 //
-// change receives the current lists. To change a list, it assigns a JSON array of its own, or nil
-// for none. The assigned arrays must not be modified until UpdateExtensions returns. The lists that
-// change receives point into buffers that the next write reuses.
+// The change callback receives the current lists. To change a list, it assigns a JSON array of its
+// own, or nil for none. The assigned arrays must not be modified until UpdateExtensions returns.
+// The current lists point into buffers that the next write reuses.
 //
 // If the document does not exist, it returns a *MissingDocumentError and writes nothing. After any
 // other error, the caller must roll back tx.

@@ -94,7 +94,8 @@ func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector chang
 	return isSettled
 }
 
-// includesWrites reports whether the vector known has all writes in v, whichever group made them.
+// includesWrites reports whether the known vector contains all writes in v, whichever group made
+// them.
 func includesWrites(known, v changevector.Vector) bool {
 	order := changevector.CompareVersions(v, known)
 	return order == changevector.Before || order == changevector.Equal

@@ -64,10 +64,10 @@ const (
 	offCompressedName = 41
 )
 
-// The store tree holds the store's own state. The key "decision" has the Raft index (8 bytes) and
-// the ID of the last applied cluster-wide transaction. The key "forgotten" has the etag (8 bytes)
+// The store tree holds the store's own state. The key "decision" holds the Raft index (8 bytes) and
+// the ID of the last applied cluster-wide transaction. The key "forgotten" holds the etag (8 bytes)
 // up to which tombstones may have been purged. dates.go, hilo.go, purge.go and replica_vectors.go
-// declare further keys. The key "state" has this record:
+// declare further keys. The key "state" holds this record:
 //
 //	off  bytes  content
 //	  0      1  version, 1

@@ -152,7 +152,8 @@ const issuedRangeBytes = 3 * 8
 // issuedKey returns the key of the issuedRange for the HiLo document with that ID.
 func issuedKey(id string) []byte { return append([]byte("hilo\x00"), Folded(id)...) }
 
-// loadIssued returns this replica's last range for the HiLo document id, or the zero range if none.
+// loadIssued returns this replica's last range for the given HiLo document, or the zero range if
+// none.
 func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {

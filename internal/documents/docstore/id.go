@@ -12,7 +12,8 @@ import (
 // separatorDefault is the default separator between the parts of an ID.
 const separatorDefault = '/'
 
-// NoSeparator is the Put.Separator for a complete ID: a control character, which no valid ID has.
+// NoSeparator is the Put.Separator for a complete ID: a control character, which no valid ID
+// contains.
 const NoSeparator = 1
 
 // idPlan describes how the server completes a given ID.

@@ -149,7 +149,7 @@ func (m *model) dropUnusedCollections() {
 	m.collectionNames = used
 }
 
-// drawExpected draws a precondition for a write of the document old, and reports whether the
+// drawExpected draws a precondition for a write of the given document, and reports whether the
 // document satisfies it.
 func (m *storeMachine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, satisfied bool) {
 	switch rapid.SampledFrom([]string{"any", "any", "missing", "right", "wrong"}).Draw(t, "expected") {

@@ -21,8 +21,8 @@ func (n *nameCache) intern(b []byte) string {
 	return s
 }
 
-// add publishes a copy of known with s added. If another goroutine has replaced the map meanwhile,
-// s is dropped, and the next reader tries again.
+// add publishes a copy of the given map with s added. If another goroutine has replaced the map
+// meanwhile, s is dropped, and the next reader tries again.
 func (n *nameCache) add(known *map[string]string, s string) {
 	next := map[string]string{s: s}
 	if known != nil {

@@ -64,7 +64,7 @@ func IsObsolete(v, other *Version) bool {
 		!containsVectorText(v.ChangeVector, versionOrigin(other).Vector)
 }
 
-// containsVectorText reports whether the change vector superset includes all writes in subset.
+// containsVectorText reports whether the first change vector includes all writes in the second.
 func containsVectorText(superset, subset string) bool {
 	a, errA := changevector.Parse(superset)
 	b, errB := changevector.Parse(subset)
@@ -149,7 +149,7 @@ func (w *write) stampOrigin() {
 }
 
 // clusterTxOrigin returns the origin of a cluster-wide write. The origin names only the
-// transaction, because the write's change vector also has the entries of the version that it
+// transaction, because the write's change vector also contains the entries of the version that it
 // replaces, which can differ between replicas. It is zero if the vector has no ordinary writes.
 func (w *write) clusterTxOrigin() Origin {
 	if w.store.addsEntryToClusterTx() || len(ordinaryWrites(string(w.vector))) == 0 {

@@ -6,9 +6,8 @@ import (
 )
 
 // IDs that end with a slash are completed with the etag and the node tag. A replica that starts
-// empty under a tag that an earlier replica has used would generate the same IDs again, and
-// overwrite those documents. It therefore advances its etags past every etag of its predecessors
-// that it sees.
+// empty under an earlier replica's tag would generate the same IDs again, and overwrite those
+// documents. It therefore advances its etags past every etag of its predecessors that it sees.
 
 // predecessorEtagMax is higher than any real etag. A higher one is forged, and skipping to it could
 // exhaust the etags.

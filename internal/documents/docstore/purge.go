@@ -41,13 +41,13 @@ func (s *Store) CountTombstones(tx storage.Tx, after int64) (int64, error) {
 	return s.tombstones.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
-// PurgeTombstones removes tombstones and departures with etags up to upto, at most limit of each.
-// If the database has other replicas, tombstones are kept until they are settled. Purging is not a
+// PurgeTombstones removes tombstones and departures up to the given etag, at most limit of each. If
+// the database has other replicas, tombstones are kept until they are settled. Purging is not a
 // write of any document.
 //
 // A reader at an earlier etag can no longer learn of the purged deletes, so the caller must ensure
-// that all readers have passed upto. CollectionChanged and PrefixChanged report true for such an
-// etag.
+// that all readers have passed that etag. CollectionChanged and PrefixChanged report true for an
+// earlier etag.
 func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (PurgeCounts, error) {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -208,7 +208,8 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 	return list, nil
 }
 
-// purgeableDepartures returns up to limit departures with etags up to upto, ordered by collection.
+// purgeableDepartures returns up to limit departures at or below the given etag, ordered by
+// collection.
 func purgeableDepartures(tx storage.Tx, upto int64, limit int) (list []deletionMarker, err error) {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {

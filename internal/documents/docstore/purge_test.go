@@ -12,11 +12,6 @@ import (
 // departures.go). Departures are purged collection by collection, so a newer one may be purged
 // before an older one. The store remembers the etag up to which it may have purged
 // (Store.PurgedEtag), and CollectionChanged must report true for any earlier etag.
-//
-// The arguments of purge are the highest etag to purge and a limit on the number of removals. The
-// first call removes only the departure from A (etag 6), which sorts first. The second removes the
-// departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at etag 4 has
-// missed a departure.
 func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -44,8 +39,8 @@ func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 			return err
 		})
 	}
-	purge(6, 1)
-	purge(3, 9)
+	purge(6, 1) // removes only the departure from A (etag 6), which sorts first
+	purge(3, 9) // removes the departure from Z (etag 3), and must not lower the purged etag
 	f.MustView(t, func(tx storage.Tx) {
 		if changed, err := f.store.ChangeFeed().CollectionChanged(tx, "A", 4); !changed || err != nil {
 			t.Errorf("CollectionChanged of A since etag 4 is false or failed (error %v), want true, because a later departure was purged", err)

@@ -73,8 +73,8 @@ func (s *Store) Since(tx storage.Tx, etag int64, limit int) iter.Seq2[Document, 
 // Newest yields all documents, newest first. The sequence ends at the first error.
 func (s *Store) Newest(tx storage.Tx) iter.Seq2[Document, error] { return s.NewestSkipping(tx, "", 0) }
 
-// NewestSkipping yields the documents of a collection, newest first, after skipping the first skip
-// of them. The name is case-insensitive, and an empty name means all documents. Skipping a million
+// NewestSkipping yields the documents of a collection, newest first, after skipping the given
+// number. The name is case-insensitive, and an empty name means all documents. Skipping a million
 // documents takes a few milliseconds. The sequence ends at the first error.
 func (s *Store) NewestSkipping(tx storage.Tx, collection string, skip int) iter.Seq2[Document, error] {
 	if collection == "" {

@@ -8,7 +8,7 @@ import (
 )
 
 // Each case gives an include path and the IDs that it yields. Every value at the path adds its ID
-// and a space, so a value that is no reference adds only the space.
+// and a space, so a value that is not a reference adds only the space.
 func TestParseReference_DerivesIDs(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"A":"companies/1","N":7,"S":"x","L":[{"P":1},{"P":""},{"P":"2"}],"D":{"k/1":{"P":"v/1"}}}`))
 	if err != nil {

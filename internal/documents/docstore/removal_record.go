@@ -35,7 +35,7 @@ type RemovedRevision struct {
 // removalScope describes the revisions that must not come back. docrow/format.go has its encoding.
 type removalScope struct {
 	revisionVector []byte // the change vector of the explicitly removed revision
-	beforeTicks    int64  // revisions before this time are removed too, if the field known has their writes
+	beforeTicks    int64  // revisions before this time are removed too, if removalScope.known contains their writes
 	known          changevector.Vector
 }
 
@@ -228,8 +228,8 @@ func (s *Store) HasPurgeableRemovals(tx storage.Tx, upto int64, canPurge func(ve
 	return len(keys) > 0, err
 }
 
-// PurgeRemovals deletes up to limit removal records that have etags up to upto and that canPurge
-// accepts. It returns their number.
+// PurgeRemovals deletes up to limit removal records at or below the given etag, if canPurge accepts
+// them. It returns their number.
 func (s *Store) PurgeRemovals(tx *storage.WriteTx, upto int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
 	keys, err := s.purgeableRemovals(tx, upto, limit, canPurge)
 	for _, key := range keys {

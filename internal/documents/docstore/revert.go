@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PutReverted stores an earlier body of a document. change sets the extension lists, as in
-// UpdateExtensions. The document has the Reverted flag until the next put.
+// PutReverted stores an earlier body of a document. The change callback sets the extension lists,
+// as in UpdateExtensions. The document has the Reverted flag until the next put.
 func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, change func(*Extensions)) (Document, error) {
 	w := s.startWrite(tx, "PutReverted", Any())
 	w.parseInput(Put{ID: id, Data: data})

@@ -65,8 +65,8 @@ func (s *Store) RevisionAt(tx storage.Tx, changeVector string) (Document, bool, 
 	return Document{}, false, nil
 }
 
-// RevisionBefore returns the document's newest revision that was written at or before at. It scans
-// all later revisions.
+// RevisionBefore returns the document's newest revision that was written at or before the given
+// time. It scans all later revisions.
 func (s *Store) RevisionBefore(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
 	for d, err := range s.Revisions(tx, id) {
 		if err != nil || !d.LastModified.After(at) {

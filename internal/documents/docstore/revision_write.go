@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// This file has the steps of a write that concern revisions. Those that plan run before the document
-// is written. Those that store a revision run after it, so the revision has the next etag.
+// This file contains the steps of a write that concern revisions. Planning runs before the document
+// is written. A revision is stored after it, so the revision has the next etag.
 
 // markIndexOutput flags a document that an index has written. Such a document gets no revisions,
 // because the index can produce it again from its sources.

@@ -17,9 +17,9 @@ import (
 // verbVerbatim identifies a verbatim write.
 const verbVerbatim = "Restore"
 
-// PutVerbatim stores a document exactly as a backup has it. It ends a conflict without saving
-// revisions. Of d.Extensions it uses only the attachment list, and derives the other lists from the
-// stored extensions.
+// PutVerbatim stores a document exactly as it appears in a backup. It ends a conflict without
+// saving revisions. Of d.Extensions it uses only the attachment list, and derives the other lists
+// from the stored extensions.
 //
 // It returns an *InvalidIDError, *InvalidDocumentError or InvalidRevisionVector for invalid input.
 // After any error, the caller must roll back tx.
@@ -45,8 +45,8 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d *Document) error {
 	return err
 }
 
-// PutTombstoneVerbatim stores a tombstone exactly as a backup has it, even if the document does not
-// exist. The caller must remove the document's extensions. The errors are the same as for
+// PutTombstoneVerbatim stores a tombstone exactly as it appears in a backup, even if the document
+// does not exist. The caller must remove the document's extensions. The errors are the same as for
 // PutVerbatim.
 func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
 	w := s.startVerbatim(tx, &Document{ID: t.ID, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt})
@@ -87,8 +87,8 @@ func (s *Store) startVerbatim(tx *storage.WriteTx, d *Document) *write {
 	return w
 }
 
-// putRevisionVerbatim stores a revision exactly as a backup has it, after the document's existing
-// revisions.
+// putRevisionVerbatim stores a revision exactly as it appears in a backup, after the document's
+// existing revisions.
 func (s *Store) putRevisionVerbatim(tx *storage.WriteTx, in *RestoredRevision) error {
 	w := s.startWrite(tx, verbRestoreRevision, Any())
 	w.parseInput(Put{ID: in.ID, Data: in.Data})
@@ -141,7 +141,8 @@ func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[
 	}
 }
 
-// KeepRevisions removes every revision of a document for whose change vector keep returns false.
+// KeepRevisions calls keep with the change vector of each of a document's revisions, and removes
+// the revision if it returns false.
 func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keep func(vector []byte) bool) error {
 	count, err := s.RevisionCount(tx, id)
 	if err == nil && count > 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Chunk is a piece of a content, stored as one item of kind Attachments. A content is the bytes of
-// an attachment, which documents refer to by their hash. The chunks of one content are consecutive.
+// Chunk is a piece of an attachment's content, stored as one item of kind Attachments. Documents
+// refer to the content by its hash. An attachment's chunks are consecutive.
 type Chunk struct {
 	Hash string // hash of the whole content, as documents refer to it; not computed by this package
 	Size int64  // size of the whole content, in bytes

@@ -52,9 +52,9 @@ func parseColumn(column string) ([]string, error) {
 	return path, nil
 }
 
-// cutName cuts the first name off a path, and removes its single quotes. after is either empty or
-// starts with the dot. ok is false if the closing quote is missing, or is followed by anything but
-// a dot.
+// cutName cuts the first name off a path, and removes its single quotes. The remainder is either
+// empty or starts with the dot. ok is false if the closing quote is missing, or is followed by
+// anything but a dot.
 func cutName(path string) (name string, quoted bool, after string, ok bool) {
 	if !strings.HasPrefix(path, "'") {
 		i := strings.IndexByte(path, '.')

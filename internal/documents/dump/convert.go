@@ -60,7 +60,7 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 // isJSONFormat reports whether the file holds bare JSON documents, as opposed to a dump or CSV.
 func (r *Reader) isJSONFormat() bool { return r.format != Dump && r.format != CSV }
 
-// parseLenient retries a text that failed to parse with err. It accepts a trailing comma and, in a
+// parseLenient retries text that failed to parse with err. It accepts a trailing comma and, in a
 // MongoDB export, the syntax of the MongoDB shell, because their meaning is unambiguous. Otherwise
 // it returns err, with a hint if PostgreSQL's COPY seems to have doubled the backslashes.
 func (r *Reader) parseLenient(body []byte, err error) error {

@@ -57,7 +57,7 @@ func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 
 // observeValues inspects the values of the object v, which is at path in the document. It sets
 // c.roundTrip.misread if a value would not be read back unchanged (inferredType returns Mixed), if
-// a number is in a column whose name suggests codes, or if a value has another type than the
+// a number is in a column whose name suggests codes, or if a value differs in type from the
 // previous one in its column.
 func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {

@@ -44,8 +44,8 @@ func (r *row) hasTotalsLabel() bool {
 }
 
 // isTotalsRow reports whether candidate, a row with a totals label, has only numbers after the
-// label, and at least one of them is the sum of its column. above is the text of the rows before
-// it. The label alone is not enough: Total is also the name of a company.
+// label, and at least one of them is the sum of its column. The sums are computed from the given
+// text of the preceding rows. The label alone is not enough: Total is also the name of a company.
 //
 // A sum counts only if it is not zero and has at least two terms. It may differ by 0.005, because
 // totals are usually rounded to two decimal places.

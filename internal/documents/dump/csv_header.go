@@ -138,7 +138,7 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 
 // fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
-	// the fields that any header names, and the fields that are assigned to a column so far
+	// the fields named by any header, and the fields assigned to a column so far
 	inHeaders, assigned map[string]bool
 	lastSuffix          map[string]int // the last suffix used for each field
 }

@@ -219,8 +219,7 @@ func (d *csvDecoder) columnNote(c *column) string {
 }
 
 // columnWarning describes what may be wrong with a column and how to change it, or returns "".
-// suggested is the type that fits all cells so far. The test lateTypes&(lateTypes-1) != 0 means
-// that more than one bit is set, so that the cells after the sample got different types.
+// suggested is the type that fits all cells so far.
 func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	stats := &c.stats
 	switch typ := c.conversion.typ; {
@@ -232,7 +231,7 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as "+
 			"they are (%d): for one type in all documents, import the file again and set the column's type to %s",
 			typ, stats.misfits, stats.misfits.count, suggested)
-	case stats.lateTypes&(stats.lateTypes-1) != 0:
+	case stats.lateTypes&(stats.lateTypes-1) != 0: // the cells after the sample got more than one type
 		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all "+
 			"documents, import the file again and set the column's type to %s",
 			suggested)

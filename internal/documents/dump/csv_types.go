@@ -128,9 +128,8 @@ func (d *csvDecoder) findConventions() {
 }
 
 // looksLikePostgres reports whether a column whose cells have the kinds k is characteristic of
-// PostgreSQL's output. That is the case for a column of both t and f, of bytea values, of times of
-// which some have PostgreSQL's zone offset, or of arrays in braces of which some have several
-// elements.
+// PostgreSQL's output. That is the case for a column of both t and f, of bytea values, of times
+// (some with PostgreSQL's zone offset), or of arrays in braces (some with several elements).
 func looksLikePostgres(k cell.Kinds) bool {
 	return k == cell.LetterT|cell.LetterF || k == cell.Bytea ||
 		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.MultiElement) && k.Within(cell.Arrays|cell.EmptyBraces)

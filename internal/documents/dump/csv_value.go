@@ -158,8 +158,8 @@ func (d *csvDecoder) isExportedString(text []byte) bool {
 }
 
 // appendTyped appends a cell as a value of type conv.typ, and reports whether the cell is valid for
-// that type. An array whose elements need another type than those in the sample is appended, but
-// counts as a misfit.
+// that type. An array whose elements differ in type from the sampled arrays' elements is appended,
+// but counts as a misfit.
 func (d *csvDecoder) appendTyped(c *column, conv conversion, kind cell.Kinds, text []byte) (ok bool) {
 	switch conv.typ {
 	case Number:

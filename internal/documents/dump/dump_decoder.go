@@ -260,14 +260,14 @@ func (d *dumpDecoder) unexpected(msg string) error {
 }
 
 // expectEOF returns io.EOF if only white space is left and the input ends properly, including its
-// checksums. Otherwise it returns an error. what names the part that should have ended the file,
-// such as "a dump".
-func expectEOF(w *window, what string) error {
+// checksums. Otherwise it returns an error. location names the part that should have ended the
+// file, such as "a dump".
+func expectEOF(w *window, location string) error {
 	if _, ok := w.peek(); ok {
-		return &SyntaxError{At: w.position(0), Msg: "unexpected data after the end of " + what}
+		return &SyntaxError{At: w.position(0), Msg: "unexpected data after the end of " + location}
 	}
 	if w.readError() != nil {
-		return &truncation{what}
+		return &truncation{location}
 	}
 	return io.EOF
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// EmptyColumns finds the requested export columns whose field no document has. Their names are
-// probably misspelled.
+// EmptyColumns finds the requested export columns that match no field in any document. Their names
+// are probably misspelled.
 type EmptyColumns struct{ remaining []emptyColumn }
 
 type emptyColumn struct {
@@ -40,7 +40,7 @@ func (e *EmptyColumns) Observe(doc jsondoc.Doc) {
 	})
 }
 
-// Names returns the columns whose field no document has had so far.
+// Names returns the columns that have matched no field so far.
 func (e *EmptyColumns) Names() (names []string) {
 	for _, c := range e.remaining {
 		names = append(names, c.name)

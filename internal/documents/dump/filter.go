@@ -11,10 +11,10 @@ import (
 // Filter selects the items of an export or import.
 type Filter struct {
 	Kinds Kinds
-	// Collections restricts documents and their extensions to the named collections. Names are
-	// case-insensitive, and @empty selects documents without a collection. An empty list selects
-	// all. Attachment chunks have no collection and always pass; the importer keeps only the
-	// contents that some document refers to.
+	// Collections restricts documents and their revisions, tombstones, conflicts, counters and time
+	// series to the named collections. Names are case-insensitive, and @empty selects documents
+	// without a collection. An empty list selects all. Attachment chunks have no collection and
+	// always pass; the importer keeps only the contents that some document refers to.
 	Collections []string
 	// IncludeExpired includes documents that have expired at Now.
 	IncludeExpired bool

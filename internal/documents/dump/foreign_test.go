@@ -45,7 +45,7 @@ func formatItem(item dump.Item) string {
 	return text
 }
 
-// readFromMark reads file, starting at the mark from. After each item, it calls afterItem with the
+// readFromMark reads file, starting at the given mark. After each item, it calls afterItem with the
 // reader's mark and the number of documents collected so far.
 func readFromMark(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
 	r, err := dump.Open(file, opts)
@@ -91,7 +91,7 @@ func readAndCheckResume(t *testing.T, file string, opts dump.ReadOptions) readRe
 }
 
 // wantDocs checks that file is read without error, is reported as coming from origin, and yields
-// the documents want, in the notation of readResult.docs.
+// the expected documents, given in the notation of readResult.docs.
 func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) readResult {
 	t.Helper()
 	c := readAndCheckResume(t, file, opts)
@@ -237,19 +237,19 @@ func TestDynamo_ConvertsEachType(t *testing.T) {
 }
 
 // postgresFiles hold the same two rows as psql 15 writes them. The column j has the type json,
-// which keeps line breaks. In order, the files are:
-//   - row_to_json in psql's aligned table, with header and row count.
-//   - row_to_json in the unaligned format, with header, row count and CRLF.
-//   - json_agg in the aligned table, without header and row count.
-//   - row_to_json in the text format of COPY.
-//   - json_agg in the text format of COPY.
-//   - row_to_json in the CSV format of COPY.
+// which keeps line breaks.
 var postgresFiles = []string{
+	// row_to_json in psql's aligned table, with header and row count
 	"   row_to_json   \n-----------------\n {\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[   +\n  ]}\n {\"id\":2}\n(2 rows)\n\n",
+	// row_to_json in the unaligned format, with header, row count and CRLF
 	"row_to_json\r\n{\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[\r\n]}\r\n{\"id\":2}\r\n(2 rows)\r\n",
+	// json_agg in the aligned table, without header and row count
 	` [{"id":1,"s":"\"a\n\\ +","j":[]},  +` + "\n" + `  {"id":2}]`,
+	// row_to_json in the text format of COPY
 	`{"id":1,"s":"\\"a\\n\\\\ +","j":[\n ]}` + "\n" + `{"id":2}`,
+	// json_agg in the text format of COPY
 	`[{"id":1,"s":"\\"a\\n\\\\ +","j":[]}, \n {"id":2}]`,
+	// row_to_json in the CSV format of COPY
 	`"{""id"":1,""s"":""\""a\n\\ +"",""j"":[]}"` + "\n" + `"{""id"":2}"`,
 }
 
@@ -295,8 +295,8 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 }
 
 // checkSuggestion reads a file twice. Without options, the report must have one warning, which ends
-// with remedy. With opts, which follow that suggestion, the file must yield the documents want. The
-// rest of the test covers the option Path, and the hints for files that cannot be imported.
+// with remedy. With opts, which follow that suggestion, the file must yield the expected documents.
+// The rest of the test covers the option Path, and the hints for files that cannot be imported.
 func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	checkSuggestion := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
 		t.Helper()

@@ -149,11 +149,11 @@ func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
 	return body, wrapTruncation(documentLocation, err)
 }
 
-// wrapTruncation turns errTruncated into a *truncation in the part named what. It returns other
+// wrapTruncation turns errTruncated into a *truncation at the given location. It returns other
 // errors unchanged.
-func wrapTruncation(what string, err error) error {
+func wrapTruncation(location string, err error) error {
 	if errors.Is(err, errTruncated) {
-		return &truncation{what}
+		return &truncation{location}
 	}
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Kind is the type of an item. The names are those of RavenDB's protocol, in which clients list the
+// Kind is the type of an item. The names come from RavenDB's protocol, in which clients list the
 // kinds to export or import in the option OperateOnTypes.
 type Kind uint8
 

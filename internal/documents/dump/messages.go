@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// This file has helpers for formatting messages.
+// This file contains helpers for formatting messages.
 
 // quote returns s in quotes, shortened to fit into a message.
 func quote(s string) string {

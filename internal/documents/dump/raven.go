@@ -14,8 +14,8 @@ type ravenDecoder struct {
 	text      *window
 	converter foreign.Converter
 
-	// content is the attachment being read, while pending is set. Otherwise, content.Size is the
-	// number of raw bytes that consume must skip after the current item.
+	// The content field is the attachment being read, while pending is set. Otherwise, content.Size
+	// is the number of raw bytes that consume must skip after the current item.
 	content Chunk
 	pending bool   // the next item is a chunk of content
 	isChunk bool   // the item that was consumed last is a chunk
@@ -45,10 +45,10 @@ func (d *dumpDecoder) isRavenDump() bool {
 	return d.report.BuildVersion >= oldestBuild && !isRookery
 }
 
-// peekBlobHeader reports whether the item at the start of the window is a blob header: an item that
-// raw bytes follow. It consumes nothing. n is the length of the item's text. size is the number of
-// raw bytes, and is negative if the item does not declare it. hash is set only if the bytes are the
-// content of an attachment.
+// peekBlobHeader reports whether the item at the start of the window is a blob header: an item
+// followed by raw bytes. It consumes nothing. n is the length of the item's text. size is the
+// number of raw bytes, and is negative if the item does not declare it. hash is set only if the
+// bytes are the content of an attachment.
 func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob bool) {
 	b := d.text.lookAhead(blobHeaderBytesMax)
 	item, _, complete := cutValue(b[:min(len(b), blobHeaderBytesMax)])

@@ -23,7 +23,7 @@ type Item struct {
 	// for an attachment chunk: documents refer to the content by Hash, but Hash is not its SHA-256
 	ForeignHash bool
 	// Skipped is true if the item must not be imported, such as a deleted CouchDB document. The
-	// caller should count it as skipped. The report's notes or warnings have the reason, but
+	// caller should count it as skipped. The report's notes or warnings give the reason, but
 	// Report.Skipped does not count the item.
 	Skipped     bool
 	Attachments []Attachment // attachments that were inline in the document
@@ -237,7 +237,7 @@ func (r *Reader) fail(err error) error {
 	var truncated *truncation
 	switch {
 	case errors.As(err, &truncated) && (errors.Is(r.text.endErr, io.EOF) || errors.Is(r.text.endErr, errTruncated)):
-		err = &TruncatedError{At: r.text.position(len(r.text.buffered())), Items: r.mark.Items, In: truncated.what}
+		err = &TruncatedError{At: r.text.position(len(r.text.buffered())), Items: r.mark.Items, In: truncated.location}
 	case truncated != nil:
 		err = r.text.endErr
 	}
@@ -246,10 +246,10 @@ func (r *Reader) fail(err error) error {
 }
 
 // truncation is returned by a decoder when the text ends, or cannot be read further, in the middle
-// of the part named what. Reader.fail turns it into a *TruncatedError or the read error.
-type truncation struct{ what string }
+// of some part of the file. Reader.fail turns it into a *TruncatedError or the read error.
+type truncation struct{ location string }
 
-func (t *truncation) Error() string { return "the text ends in " + t.what }
+func (t *truncation) Error() string { return "the text ends in " + t.location }
 
 // SkipTo skips the items before m without parsing them. m must come from a Reader of the same file.
 // SkipTo must be called before Next. It returns a *MarkError if no item ends at m, and otherwise

@@ -43,8 +43,8 @@ const monthPattern = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|s
 // isoDate matches the dates that every spreadsheet reads correctly.
 var isoDate = regexp.MustCompile(`^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\d(?: \d\d:\d\d(?::\d\d)?)?$`)
 
-// appendText appends a cell that a spreadsheet treats as text. A text that could be evaluated as a
-// formula gets a leading apostrophe, and one that would be converted to another type is written as
+// appendText appends a cell that a spreadsheet treats as text. Text that could be evaluated as a
+// formula gets a leading apostrophe, and text that would be converted to another type is written as
 // ="text". Invalid UTF-8 is replaced.
 func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	if !utf8.Valid(text) {
@@ -88,8 +88,8 @@ func isAutoConverted(text []byte) bool {
 	return autoConverted.Match(bytes.Trim(text, " ")) && !isoDate.Match(text)
 }
 
-// appendConstant appends ="text", which is the only way to keep a spreadsheet from converting a
-// text without showing an apostrophe. text contains no quotes, so the formula is only a constant.
+// appendConstant appends ="text", which is the only way to keep a spreadsheet from converting text
+// without showing an apostrophe. text contains no quotes, so the formula is only a constant.
 func (s spreadsheetStyle) appendConstant(dst, text []byte) []byte {
 	if bytes.IndexByte(text, s.delimiter) >= 0 {
 		return s.appendQuotedIfNeeded(dst, append(append([]byte(`="`), text...), '"'))

@@ -31,7 +31,7 @@ func newWindow(in io.Reader) *window {
 func (wi *window) buffered() []byte { return wi.buf[wi.r:wi.w] }
 
 // fill reads at least one more byte. It returns false if there is no more data, and wi.endErr then
-// has the reason.
+// holds the reason.
 func (wi *window) fill() bool {
 	if wi.endErr != nil {
 		return false
@@ -105,7 +105,7 @@ func (wi *window) positionAfter(prefix []byte) Position {
 }
 
 // leadingSpace returns the number of white space bytes that come next, without consuming them. It
-// stops reading once it has found limit of them.
+// stops reading at the given limit.
 func (wi *window) leadingSpace(limit int) (n int) {
 	for {
 		for n < len(wi.buffered()) && isBlank(wi.buffered()[n]) {

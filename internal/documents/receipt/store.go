@@ -27,7 +27,7 @@ func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
 }
 
 // Put replaces the receipt of r's writer. etag is the local etag of the row, by which the change
-// feed finds it. The receipt expires when Retention has passed after now.
+// feed finds it. The receipt expires at now plus Retention.
 func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) error {
 	var numbers [16]byte
 	binary.BigEndian.PutUint64(numbers[:], uint64(etag))

@@ -14,13 +14,12 @@ import (
 
 // contentIndex reassembles attachment contents from their chunks.
 //
-// It does not need the rows that map a content's hash to its number: it reads all chunks with the
-// same content number in order, and computes the hash. A content with a gap between its chunks is
-// dropped, and one that lacks its last chunks gets a hash that no document refers to. The chunks
-// are read twice, once to hash the content and once to write it, so that no content has to fit into
-// memory.
+// It does not need the rows that map a blob's hash to its stream number: it reads all chunks of a
+// stream in order, and computes the hash. A blob with a gap between its chunks is dropped, and one
+// that lacks its last chunks gets an unreferenced hash. The chunks are read twice, once for hashing
+// and once for writing, so no blob has to fit into memory.
 type contentIndex struct {
-	// chunks holds the locations of all chunk rows, sorted by content number (rowRef.object.Lo) and
+	// chunks holds the locations of all chunk rows, sorted by stream number (rowRef.object.Lo) and
 	// then by the chunk's index within its content (rowRef.part).
 	chunks   *sorter
 	finder   *rowFinder
@@ -29,11 +28,10 @@ type contentIndex struct {
 	omitted  int64               // number of contents beyond contentsMax
 }
 
-// content is an attachment content whose chunks were found without a gap.
+// content describes an attachment's blob whose chunks were found without a gap.
 type content struct {
 	hash blobrow.Hash
-	// number is the content number that the keys of the chunks share. It is 0 for the empty
-	// content.
+	// number is the stream number in the keys of the chunks. It is 0 for the empty content.
 	number    uint64
 	sizeBytes int64
 	// wantedBy holds the output files whose documents or revisions refer to the content.
@@ -174,7 +172,7 @@ type contentWriter struct {
 	chunk   dump.Chunk
 }
 
-// begin starts a content. An empty content is written as a single empty chunk.
+// begin starts writing c. Empty content is written as a single empty chunk.
 func (w *contentWriter) begin(c *content) error {
 	w.current = c
 	w.chunk = dump.Chunk{Hash: c.hash.String(), Size: c.sizeBytes, Data: w.chunk.Data[:0]}

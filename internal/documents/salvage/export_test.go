@@ -33,8 +33,8 @@ func SealHeader(b []byte) []byte {
 	return b
 }
 
-// ClassifyPage returns the usage of page no, after a usageTracker has observed the pages in seen,
-// which must be valid and in order. data is the page's content, or nil for a damaged page.
+// ClassifyPage returns the usage of the given page, after a usageTracker has observed the pages in
+// seen, which must be valid and in order. data is the page's content, or nil for a damaged page.
 func ClassifyPage(seen [][]byte, no page.No, data []byte) string {
 	var tracker usageTracker
 	for _, b := range seen {

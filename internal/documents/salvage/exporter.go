@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// exporter writes the recovered documents and their extensions to the two output files: documents
-// for the live ones, and deleted for the possibly deleted ones.
+// exporter writes the recovered documents and their extensions to two output files, one for live
+// documents and one for possibly deleted ones.
 type exporter struct {
 	salvager  *salvager
 	finder    *rowFinder

@@ -19,11 +19,11 @@ import (
 // document went to. Its input is the references (rowRef) with which the first pass has recorded the
 // locations of these rows.
 //
-// A document's row lists its counters and time series. That list decides about all counter and time
-// series rows that are older than the document's row: a counter that is not listed was deleted. A
-// newer row is kept even if it is not listed, because the newest version of the document must then
-// have been lost. For a possibly deleted document, only the listed extensions are written, whether
-// or not their rows are in use.
+// A document's row lists its counters and time series. That list is authoritative for all counter
+// and time series rows that are older than the document's row: a counter that is not listed was
+// deleted. A newer row is kept even if it is not listed, because the newest version of the document
+// must then have been lost. For a possibly deleted document, only the listed extensions are
+// written, whether or not their rows are in use.
 type extensionWriter struct {
 	*exporter
 	finder *rowFinder

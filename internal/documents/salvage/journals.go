@@ -120,9 +120,9 @@ func (sa *salvager) applyRecord(ref recordRef, afterTx uint64) error {
 // gap is a range of transactions whose records are lost.
 type gap struct{ first, last uint64 }
 
-// reportGaps reports the missing transactions that matter: those after the header's transaction or,
-// without a header, after fileTx, the newest transaction in the data file. Earlier gaps are normal,
-// because journal files are recycled.
+// reportGaps reports the missing transactions that come after the header's transaction or, without
+// a header, after fileTx, the newest transaction in the data file. Earlier gaps are normal, because
+// journal files are recycled.
 func (sa *salvager) reportGaps(fileTx uint64) {
 	coveredTx := fileTx
 	if sa.header != nil {

@@ -40,8 +40,8 @@ type Options struct {
 
 // Opener decrypts and authenticates the content of encrypted files.
 type Opener interface {
-	// OpenPage decrypts the page, or the entire overflow run, with the number no into dst, with its
-	// MAC and nonce zeroed. src holds the bytes from the file, and is as long as dst. Any error
+	// OpenPage decrypts the page, or the entire overflow run, with the given number into dst, with
+	// its MAC and nonce zeroed. src holds the bytes from the file, and is as long as dst. Any error
 	// means that src differs from the content that was written as that page.
 	OpenPage(dst, src []byte, no page.No) error
 	// OpenRecord decrypts the journal record in src. The result is valid until the next call.

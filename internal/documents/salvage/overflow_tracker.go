@@ -20,13 +20,13 @@ func newOverflowTracker() *overflowTracker {
 	return &overflowTracker{referenced: map[page.No]page.No{}, found: map[page.No]bool{}, ids: map[page.No]string{}}
 }
 
-// addReference records that data page from refers to a run.
-func (t *overflowTracker) addReference(run, from page.No) {
+// addReference records that dataPage refers to a run.
+func (t *overflowTracker) addReference(run, dataPage page.No) {
 	if t.found[run] {
 		delete(t.found, run) // the run is matched, and needs no more memory
 		return
 	}
-	t.referenced[run] = from
+	t.referenced[run] = dataPage
 }
 
 // addRun records a valid run that holds a row.

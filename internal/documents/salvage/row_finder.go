@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// rowFinder reads rows again that the first pass has found, in any order. A row is identified by
-// its checksum, so the finder need not know which version of the page the pass has used: it
-// searches the overlay, the data file and the page images in turn.
+// rowFinder rereads the rows found by the first pass, in any order. A row is identified by its
+// checksum, so the finder need not know which version of the page the pass has used: it searches
+// the overlay, the data file and the page images in turn.
 type rowFinder struct {
 	scan    *scan // used only to read pages, never run
 	dir     string
@@ -82,7 +82,7 @@ func (f *rowFinder) findInPage(data []byte, sum uint64) bool {
 }
 
 // matches parses the row at the start of src into f.current. It reports whether the row is intact
-// and has the checksum sum.
+// and has the given checksum.
 func (f *rowFinder) matches(src []byte, sum uint64) bool {
 	return f.current.Parse(src) == "" && f.current.Checksum() == sum && f.current.Verify() == nil
 }

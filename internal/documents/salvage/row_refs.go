@@ -20,7 +20,7 @@ import (
 
 // rowRef records where a row is stored, and where it belongs in the output. References sort by
 // object, kind, part and rank, so the rows of one object are adjacent. Rows that agree in the first
-// three fields are versions of the same part. Among them the best comes first: a version in use,
+// three fields are versions of the same part. Among them, the best comes first: a version in use,
 // and then the newest.
 //
 // The meaning of the three fields depends on the row:

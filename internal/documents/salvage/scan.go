@@ -289,9 +289,9 @@ func damageReason(cause error) string {
 	return cause.Error()
 }
 
-// recordDamagedRun checks whether the damaged page no looks like the first page of an overflow run.
-// If so, it records the unverified information in that page: the length of the run and, unless the
-// page is encrypted, the ID of the document in it.
+// recordDamagedRun checks whether the given damaged page looks like the first page of an overflow
+// run. If so, it records the unverified information in that page: the length of the run and, unless
+// the page is encrypted, the ID of the document in it.
 func (s *scan) recordDamagedRun(no page.No) {
 	if s.data == nil {
 		return

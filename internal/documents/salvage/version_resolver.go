@@ -133,7 +133,7 @@ func (r *versionResolver) resolve(rowCount int64) (dispositions, error) {
 	return result, nil
 }
 
-// loadPartition loads the spilled rows whose ID hashes fall into partition part of parts.
+// loadPartition loads the spilled rows whose ID hashes fall into the given partition.
 func (r *versionResolver) loadPartition(part, parts uint64) error {
 	r.rows = r.rows[:0]
 	block := make([]byte, min(r.spilledRows, 1<<15)*entryBytes)

@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob/blobrow"
 )
 
-// Attachment is a named reference to a content: the bytes of an attached file, which package blob
-// stores. Hash identifies the content, and Length is its size in bytes. Etag and ChangeVector
-// describe the write of the attachment itself, not of its document.
+// Attachment is a named reference to a blob, which holds the content of an attached file. Hash
+// identifies the blob, and Length is its size in bytes. Etag and ChangeVector describe the write of
+// the attachment itself, not of its document.
 type Attachment struct {
 	Name         string // in the client's casing; names are compared case-insensitively
 	ContentType  string // as the client sent it; may be empty

@@ -1,4 +1,4 @@
-// Package blobrow defines the row format of blob chunks and the hash that identifies a content.
+// Package blobrow defines the row format of blob chunks and the hash that identifies a blob.
 //
 // Start at format.go; docs/format/blob.md describes the same format. The package only decodes the
 // rows that it is given and does not access tables. Package salvage, which recovers documents from

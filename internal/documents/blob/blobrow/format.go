@@ -48,7 +48,7 @@ func DecodeChunk(r *row.Row) (c Chunk, ok bool) {
 	return c, len(c.Data) > 0 && len(c.Data) <= ChunkBytes
 }
 
-// Hash is the SHA-256 hash of a content.
+// Hash is the SHA-256 hash of a blob's content.
 type Hash [sha256.Size]byte
 
 // String returns the hash in the form that clients use: 44 characters of base64.

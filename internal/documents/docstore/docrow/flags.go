@@ -59,10 +59,10 @@ const (
 	// an Origin.
 	HasOrigin Flags = 1 << 26
 
-	// Cleanup is never stored. It marks a change, on its way to another cluster, that removes
-	// counters, time series or revisions which a tentative delete had left stored (see
-	// Origin.Tentative). The delete may have lost to a concurrent version in that cluster, so the
-	// receiver decides whether to apply the change.
+	// Cleanup is never stored. It marks a change sent to another cluster to remove the counters,
+	// time series or revisions left by a tentative delete (see Origin.Tentative). The delete may
+	// have lost to a concurrent version in that cluster, so the receiver decides whether to apply
+	// the change.
 	Cleanup Flags = 1 << 25
 
 	internalFlags = HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup

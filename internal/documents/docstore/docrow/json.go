@@ -82,8 +82,8 @@ func (d Document) appendMetadata(dst []byte, clientMeta jsondoc.Value, extra []b
 }
 
 // JSONParts returns the output of AppendJSONWith in three parts, so that the caller need not copy
-// the body. before and after point into the document. between holds the metadata, and is appended
-// to buf.
+// the body. The first and last parts point into the document. The middle part holds the metadata,
+// and is appended to buf.
 func (d Document) JSONParts(buf, extra []byte) (before, between, after []byte) {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)

@@ -8,7 +8,7 @@ import (
 )
 
 // FuzzDecodeFlags checks that decoding a flags field never panics, and that a valid field ends with
-// its origin exactly if it has the HasOrigin flag. It also checks that the seeds decode to the
+// its origin if and only if it has the HasOrigin flag. It also checks that the seeds decode to the
 // values that were encoded.
 func FuzzDecodeFlags(f *testing.F) {
 	origin := docrow.Origin{Vector: "A:1-0123456789012345678901", Ticks: 7, Tentative: true}

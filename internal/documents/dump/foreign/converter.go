@@ -13,7 +13,7 @@ type Dialect func(c *Converter, v jsondoc.Value, d *Document) error
 // Document is the result of converting a value. It points into the Converter's buffers, and is
 // valid until the next call to Convert.
 type Document struct {
-	Doc jsondoc.Doc // nil if the value yields no document, as for a deleted row; the Log has the reason
+	Doc jsondoc.Doc // nil if the value yields no document, as for a deleted row; the Log records the reason
 	// ID is the ID derived from the value's key, and is also set in Doc's metadata. It is empty if
 	// the value has no key, or already has a Rookery ID.
 	ID string
@@ -32,7 +32,7 @@ func invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// FileError reports a value that shows that the whole file cannot be imported.
+// FileError reports a value that prevents the whole file from being imported.
 type FileError struct{ Msg string }
 
 func (e *FileError) Error() string { return e.Msg }

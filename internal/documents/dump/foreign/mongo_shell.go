@@ -20,8 +20,8 @@ var shellWrappers = map[string]string{
 	"NumberDecimal": "$numberDecimal", "UUID": "$uuid",
 }
 
-// FromShell replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in a text
-// that failed to parse. It returns nil if the text has no such notation.
+// FromShell replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in text that
+// failed to parse. It returns nil if the text has no such notation.
 func FromShell(text []byte) []byte {
 	changed := false
 	out := shellValue().ReplaceAllFunc(text, func(found []byte) []byte {

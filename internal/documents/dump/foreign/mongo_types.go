@@ -63,11 +63,11 @@ const (
 	regexpsConverted = "regular expressions converted to strings of the form /pattern/options"
 )
 
-// appendString appends a string, and counts the conversion that what describes. It always returns
-// true, so that it can follow a condition with &&.
-func (c *Converter) appendString(text, what string) bool {
+// appendString appends a string, and counts the conversion under the given description. It always
+// returns true, so that it can follow a condition with &&.
+func (c *Converter) appendString(text, description string) bool {
 	c.text = jsondoc.AppendString(c.text, text)
-	c.Log.Count(Finding{What: what})
+	c.Log.Count(Finding{What: description})
 	return true
 }
 

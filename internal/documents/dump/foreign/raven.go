@@ -57,9 +57,10 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// RavenCounters sums the per-node values of each counter in a group. For each counter, @vals has an
-// array with a value and an etag for each node, or a string if the counter was deleted. @names has
-// the names in their original casing. A group without any live, readable counter yields no item.
+// RavenCounters sums the per-node values of each counter in a group. For each counter, @vals holds
+// an array with a value and an etag for each node, or a string if the counter was deleted. @names
+// holds the names in their original casing. A group without any live, readable counter yields no
+// item.
 func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	if hasKind(v, "Counters", jsondoc.Object) {
 		return Plain(c, v, d)
