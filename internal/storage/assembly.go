@@ -52,7 +52,7 @@ func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 func (a *Assembly) createFiles() error {
 	exists, err := fileExists(a.opts.FS, a.opts.path(dataName))
 	if exists {
-		return fmt.Errorf("the directory already has an environment: %w", fs.ErrExist)
+		return fmt.Errorf("the directory already contains an environment: %w", fs.ErrExist)
 	}
 	if err == nil {
 		err = a.removeFiles()

@@ -33,7 +33,7 @@ type backupFixture struct {
 	pages   []exportedPages // pages of all exports in the chain, oldest export first
 	header  []byte
 	start   storage.LogPoint // start of the last export
-	shipped storage.LogPoint // the last record that the backup has, or start if it has none
+	shipped storage.LogPoint // the last record in the backup, or start if there is none
 	log     [][]byte         // the records after start
 }
 
@@ -219,8 +219,7 @@ func (b *backupFixture) checkRestore(records int) {
 }
 
 // Each of three rounds adds an export and restores to the end of its tail. It then ships more of
-// the log, across restarts and power cuts, and restores to a random commit in that log. The length
-// of the mode's name only serves to give each page mode its own seeds.
+// the log, across restarts and power cuts, and restores to a random commit in that log.
 func TestExport_ChainAndLogRestoreToChosenCommit(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {
@@ -229,6 +228,7 @@ func TestExport_ChainAndLogRestoreToChosenCommit(t *testing.T) {
 	for mode, configure := range pageModes {
 		for seed := range seeds {
 			t.Run(fmt.Sprintf("%s/seed=%d", mode, seed), func(t *testing.T) {
+				// len(mode) gives each page mode its own seeds.
 				b := newBackupFixture(t, seed*3+uint64(len(mode)%3), memfs.New(), configure)
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {

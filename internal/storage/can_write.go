@@ -9,8 +9,9 @@ func (e *Env) CanWrite() error {
 	return e.ensureWritable()
 }
 
-// RetryAllocation tries again to allocate the data file space and the journal that a commit could
-// not get on a full disk, so that the next commit has them. It returns the same errors as CanWrite.
+// RetryAllocation tries again to allocate the data file space and the journal that a full disk
+// denied to a commit, so that they are ready for the next commit. It returns the same errors as
+// CanWrite.
 func (e *Env) RetryAllocation() error {
 	if err := e.data.allocate(e.refusedPages.Load()); err != nil {
 		return e.failUnlessTransient(err)

@@ -40,7 +40,7 @@ func TestRead_FindsEveryStructureOfItsSnapshot(t *testing.T) {
 	}
 }
 
-// wantTrees looks up every tree twice, starting with tree number first, and checks that it has the
+// wantTrees looks up every tree twice, starting at the given index, and checks that it has the
 // contents of the given round.
 func wantTrees(tx *storage.ReadTx, structures, first, round int) error {
 	for range 2 {

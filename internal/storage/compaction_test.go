@@ -284,7 +284,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 		t.Error("the original has changed")
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
-		t.Errorf("directory has %q, want no compact directory", names)
+		t.Errorf("directory contains %q, want no compact directory", names)
 	}
 }
 
@@ -307,7 +307,7 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 		t.Errorf("got %v, want *CorruptError", err)
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
-		t.Errorf("directory has %q, want no compact directory", names)
+		t.Errorf("directory contains %q, want no compact directory", names)
 	}
 }
 

@@ -202,8 +202,8 @@ func (c *copier) flushAndSyncIfDue(committedBytes int64) error {
 	return c.to.Sync()
 }
 
-// compare checks that the copy has all structures of the source, as far as their states show: same
-// kind, entry count and value size.
+// compare checks that the copy contains all structures of the source, as far as their states show:
+// same kind, entry count and value size.
 func (c *copier) compare() error {
 	from, err := c.from.Read()
 	if err != nil {

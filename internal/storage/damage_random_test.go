@@ -82,7 +82,7 @@ func (d *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
 	_, err := compact(opts, storagetest.Parts())
 	must(t, err)
 	d.releaseMemory(opts)
-	d.digests = d.digests[len(d.digests)-1:] // the copy has only the last state
+	d.digests = d.digests[len(d.digests)-1:] // the copy contains only the last state
 	for op := range disk.OpCount() {
 		if d.disk = disk.CrashAt(op, memfs.AllWritten, 0); reached(d.disk) {
 			return

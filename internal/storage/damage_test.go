@@ -77,13 +77,11 @@ func TestOpen_FallsBackToIntactHeader(t *testing.T) {
 	}
 }
 
-// The test raises the version field of one header, at offset 8, and recomputes the checksum in the
-// header's last 8 bytes.
 func TestOpen_RejectsNewerFormatWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
 	disk.Corrupt(headerTwo, func(b []byte) []byte {
-		binary.LittleEndian.PutUint32(b[8:], storage.FormatVersion+1)
-		binary.LittleEndian.PutUint64(b[len(b)-8:], xxh3.Hash(b[:len(b)-8]))
+		binary.LittleEndian.PutUint32(b[8:], storage.FormatVersion+1)        // version
+		binary.LittleEndian.PutUint64(b[len(b)-8:], xxh3.Hash(b[:len(b)-8])) // checksum
 		return b
 	})
 	before := fingerprintFiles(t, disk)

@@ -85,9 +85,9 @@ func (d *dataFile) refreshView() error {
 	return nil
 }
 
-// allocate allocates disk blocks for at least need pages. It doubles the file, but by no more than
-// growPagesMax pages. If the disk is too full for that, it allocates only what is needed. It may be
-// called concurrently with a flush.
+// allocate allocates disk blocks for at least the given number of pages. It doubles the file, but
+// by no more than growPagesMax pages. If the disk is too full for that, it allocates only what is
+// needed. It may be called concurrently with a flush.
 func (d *dataFile) allocate(need int64) error {
 	d.allocMu.Lock()
 	defer d.allocMu.Unlock()

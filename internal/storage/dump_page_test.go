@@ -47,7 +47,7 @@ func wantDumped(t *testing.T, pages []string, words ...string) int {
 			return no
 		}
 	}
-	t.Fatalf("no page has %q in\n%s", words, strings.Join(pages, ""))
+	t.Fatalf("no page contains %q in\n%s", words, strings.Join(pages, ""))
 	return 0
 }
 

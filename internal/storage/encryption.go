@@ -125,7 +125,7 @@ func (s *Sealer) Seal(dst, plain, associated []byte) ([]byte, error) {
 }
 
 // Unseal decrypts the output of Seal and appends the plaintext to dst. It returns a
-// *crypt.TamperError if sealed or associated has changed.
+// *crypt.TamperError if the sealed or associated data has changed.
 func (s *Sealer) Unseal(dst, sealed, associated []byte) ([]byte, error) {
 	defer s.keyCache.release()
 	return s.keyCache.acquire().OpenSidecar(dst, sealed, associated)

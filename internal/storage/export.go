@@ -72,7 +72,7 @@ func (x *Export) Header() []byte {
 }
 
 // Start returns the commit that the header describes. The next incremental export passes the Tx of
-// that commit to Next as the argument named since; see Env.DescendsFrom.
+// that commit to Next; see Env.DescendsFrom.
 func (x *Export) Start() LogPoint { return x.header.point() }
 
 // Pages returns the page number at which the scan ends. Later pages were allocated after the start,

@@ -183,8 +183,8 @@ func activeJournals(t *testing.T, disk vfs.FS) (names []string) {
 	return names
 }
 
-// flushedPastHeader returns a disk whose data file has pages that are newer than the header and
-// than some journals.
+// flushedPastHeader returns a disk whose data file contains pages that are newer than the header
+// and than some journals.
 func flushedPastHeader(t *testing.T) *memfs.FS {
 	t.Helper()
 	disk := memfs.New()

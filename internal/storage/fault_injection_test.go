@@ -91,8 +91,8 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 	return err
 }
 
-// checkSameError returns commitErr, the error of a failed commit, after checking that the commit
-// that built on it failed with the same error, which is passed as nextErr.
+// checkSameError returns commitErr, the error of a failed commit, after checking that nextErr, from
+// the commit that built on it, is the same error.
 func checkSameError(commitErr, nextErr error) error {
 	if nextErr == nil || !errors.Is(nextErr, commitErr) {
 		return fmt.Errorf("a commit failed (%w), and the commit that built on it returned %v, want the same error", commitErr, nextErr) //nolint:errorlint // the error is only printed

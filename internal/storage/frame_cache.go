@@ -39,7 +39,7 @@ type frame struct {
 	next, prev *frame
 }
 
-// frameSource holds what all frame caches of an environment share.
+// frameSource holds the state shared by all frame caches of an environment.
 type frameSource struct {
 	memory         pageMemory
 	keyCache       *keyCache // nil unless encrypted

@@ -115,11 +115,6 @@ func TestOpen_ReusesReplayedJournalsOnAFullDisk(t *testing.T) {
 
 // On a full disk, transactions that need more pages are refused, but deletions can use a reserve.
 // They free space for later writes.
-//
-// Before it limits the disk, the test overwrites the key "warm" 300 times, with flushes and syncs.
-// That creates the journal files that later commits reuse, and the image files of an encrypted
-// environment, so that the remaining 2 MiB are left for the data file. fill then inserts entries
-// until the disk is full, and returns their number.
 func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	opts := storagetest.Options(disk)
@@ -131,6 +126,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		must(t, env.Sync())
 	}
 	value := strings.Repeat("value ", 300)
+	// fill inserts entries until the disk is full, and returns their count.
 	fill := func() (count int) {
 		t.Helper()
 		for failures := 0; failures < 2; count++ {
@@ -151,6 +147,8 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		}
 		return count
 	}
+	// Create the journal files that later commits reuse, and the image files of an encrypted
+	// environment, so that the 2 MiB below are left for the data file.
 	for range 300 {
 		must(t, put(env, "warm", value))
 		flushAndSync()

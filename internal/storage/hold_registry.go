@@ -111,7 +111,7 @@ func (h *holdRegistry) add(start journal.Start) *LogHold {
 }
 
 // persist gives hold a name, moves it to start, and saves it in the holds file. If hold replaces
-// another one with that name, the file has the name already, and is not written.
+// another one with that name, the file already contains the name, and is not written.
 func (h *holdRegistry) persist(hold *LogHold, name string, start journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -178,8 +178,8 @@ func (h *holdRegistry) maxLag() (commits uint64) {
 	return commits
 }
 
-// retire retires the journals before firstNeeded that no hold retains. The argument synced is the
-// commit state that both headers now durably record.
+// retire retires the journals before firstNeeded that no hold retains. Both headers now durably
+// record the given commit state.
 func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

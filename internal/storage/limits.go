@@ -39,7 +39,7 @@ const (
 	// transaction.
 	framesKeptMax = 1 << 12
 	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images
-	// fit into the space that an image file always has.
+	// fit into an image file's preallocated space.
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
 	// txPageBytesMax is the default of Options.TxPageBytesMax: 256 MiB, or 64 MiB on 32-bit
 	// platforms.

@@ -152,8 +152,8 @@ func (h *LogHold) errLocked() error {
 
 func startToPoint(at journal.Start) LogPoint { return LogPoint{Tx: TxID(at.Tx), Hash: at.Hash} }
 
-// readError converts err, the error from reading the record after at, into the error for the
-// caller.
+// readError converts err, the error from reading the record at the given position, into the error
+// for the caller.
 func (h *LogHold) readError(at journal.Start, err error) error {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()

@@ -254,14 +254,14 @@ func isClosed(c chan struct{}) bool {
 	}
 }
 
-// exportAll runs an export starting at page from, and returns the number of pages exported.
-func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
+// exportAll runs an export starting at firstPage, and returns the number of pages exported.
+func exportAll(env *storage.Env, firstPage storage.PageNo) (count int, err error) {
 	x, err := env.Export()
 	if err != nil {
 		return 0, err
 	}
 	defer x.Close()
-	for x.Seek(from); err == nil; {
+	for x.Seek(firstPage); err == nil; {
 		var pages []byte
 		_, pages, err = x.Next(0, nil)
 		count += len(pages) / page.SizeBytes

@@ -39,9 +39,9 @@ type Options struct {
 	// default is 30 s.
 	SyncEvery time.Duration
 	// SyncAboveBytes is the uncompressed size of journal records that forces a flush and a sync. It
-	// limits the log that recovery replays, and the disk space of the journals, to about twice this
-	// value. The default is 128 MiB, or twice FlushAboveBytes if that is more: half of
-	// SyncAboveBytes also triggers a flush, and should not do so before FlushAboveBytes does.
+	// limits the replayed log and the journals' disk space to about twice this value. The default
+	// is 128 MiB, or twice FlushAboveBytes if that is more: half of SyncAboveBytes also triggers a
+	// flush, and should not do so before FlushAboveBytes does.
 	SyncAboveBytes int64
 	// SlowIOAfter is the duration after which a write or sync, finished or not, is counted and
 	// logged as slow. Small values cause false alarms on cheap disks; with large values, users

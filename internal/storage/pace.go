@@ -37,8 +37,8 @@ func (p *pacer) pause(written int64) {
 }
 
 // mayPause implements the conditions of pause. By now, the flush should have written targetFraction
-// of its bytes. That is the largest used share of three allowances: for new page versions, for new
-// log, and for time spent pausing.
+// of its bytes. That is the largest fraction used of any of three budgets: new page versions, new
+// log bytes, and time spent pausing.
 func (p *pacer) mayPause(written int64) bool {
 	e := p.env
 	current := e.chain.current.Load()

@@ -30,7 +30,7 @@ type pageTable struct {
 // owner.
 type ownerID uint64
 
-// A tableNode is an inner node. At height 1 it uses the field leaves; higher up, the field nodes.
+// A tableNode is an inner node. At height 1 it uses tableNode.leaves; higher up, tableNode.nodes.
 type tableNode struct {
 	owner  ownerID
 	used   int // number of non-nil children

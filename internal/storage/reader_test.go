@@ -185,7 +185,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 // encodeBalance returns the 48-byte value of an account: 40 bytes of padding, then the balance.
 func encodeBalance(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 40, 48), n) }
 
-// transfer moves 1 between two random accounts in one transaction. Adding ^uint64(0) subtracts 1.
+// transfer moves 1 between two random accounts in one transaction.
 func transfer(env *storage.Env, random *rand.Rand) error {
 	return env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("accounts", 48)
@@ -196,6 +196,7 @@ func transfer(env *storage.Env, random *rand.Rand) error {
 		if from == to {
 			return nil
 		}
+		// Adding ^uint64(0) subtracts 1.
 		for key, change := range map[uint64]uint64{from: ^uint64(0), to: 1} {
 			value, _, err := tree.Get(key)
 			if err != nil {

@@ -115,7 +115,7 @@ type recovery struct {
 	table         pageTable
 	tableBytes    int64
 	spillDisabled bool                    // a spill failed with a transient error, so all pages stay in memory
-	spilled       map[PageNo]pageChecksum // expected checksums of the pages that spill has written to the data file
+	spilled       map[PageNo]pageChecksum // expected checksums of the pages that were spilled to the data file
 }
 
 // pageChecksum is the hash and length of a page or overflow run, according to its last record.

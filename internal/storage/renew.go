@@ -22,7 +22,8 @@ func (tx *ReadTx) Renew() error {
 	return nil
 }
 
-// PulseBytes returns Options.PulseBytes, the amount that a scan should read between calls to Renew.
+// PulseBytes returns Options.PulseBytes, the number of bytes that a scan should read between calls
+// to Renew.
 func (tx *ReadTx) PulseBytes() int64 { return tx.env.opts.PulseBytes }
 
 // releaseSnapshot removes one reader from snap.

@@ -121,7 +121,7 @@ func (d *slowDisk) wantLogged(count int, parts ...string) {
 		}
 	}
 	if found != count {
-		d.t.Errorf("%d lines of the log have %q, want %d:\n%s", found, parts, count, d.log)
+		d.t.Errorf("%d log lines contain %q, want %d:\n%s", found, parts, count, d.log)
 	}
 }
 

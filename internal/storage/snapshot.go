@@ -163,7 +163,8 @@ func (c *snapshotChain) reapLocked() reapList {
 	return dead
 }
 
-// removeLocked unlinks s from the chain, and adds the page versions that only s contained to dead.
+// removeLocked unlinks s from the chain, and adds the page versions that only s contained to the
+// reapList.
 //
 // A version is visible from the snapshot that created it up to the one that superseded it, which
 // lists it as garbage. The garbage of s's successor is thus visible to s but to no newer snapshot.
@@ -180,7 +181,7 @@ func (c *snapshotChain) removeLocked(s *snapshot, dead *reapList) {
 	}
 	if newer == nil { // s is the newest snapshot, so the chain is closed
 		for b := range s.table.all() {
-			if older == nil || b.firstSnapshot > older.number { // the rest is released with older
+			if older == nil || b.firstSnapshot > older.number { // the rest is released with the older snapshot
 				dead.buffers = append(dead.buffers, b)
 			}
 		}

@@ -87,7 +87,7 @@ func readSwapMarker(opts *Options) (marker swapMarker, found bool, err error) {
 		return marker, false, nil
 	}
 	if err != nil {
-		return marker, false, fmt.Errorf("read the marker of a compaction: %w", err)
+		return marker, false, fmt.Errorf("read compaction marker: %w", err)
 	}
 	marker, err = decodeSwapMarker(b)
 	if newer, ok := errors.AsType[*NewerFormatError](err); ok {
@@ -217,7 +217,7 @@ func removeCompactionFiles(opts *Options) error {
 		err = removeCompactDir(opts)
 	}
 	if err != nil {
-		return fmt.Errorf("remove what a compaction left: %w", err)
+		return fmt.Errorf("remove leftover compaction files: %w", err)
 	}
 	return nil
 }

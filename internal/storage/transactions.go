@@ -66,7 +66,7 @@ func (w *writeStatus) begin(id TxID, now time.Time) {
 	w.tx.Store(uint64(id))
 }
 
-// copyFrom makes w describe the same transaction as from.
+// copyFrom copies another writeStatus into w.
 func (w *writeStatus) copyFrom(from *writeStatus) {
 	w.pages.Store(from.pages.Load())
 	w.startedAt.Store(from.startedAt.Load())

@@ -87,8 +87,8 @@ func (e *Env) createLog() (*journal.Log, error) {
 	if errors.Is(err, vfs.ErrNoSpace) && e.holds.reclaimWithoutLog() {
 		log, err = journal.Create(opts, prev)
 	}
-	// If every journal has records that recovery needed, a flush and a sync make all but the last
-	// one obsolete. The headers then point to the end of the old log.
+	// If every journal contains records that recovery needed, a flush and a sync make all but the
+	// last one obsolete. The headers then point to the end of the old log.
 	if errors.Is(err, vfs.ErrNoSpace) && e.lastReplayedJournal > e.headers.firstJournal() {
 		if err := e.flush(); err != nil {
 			return nil, err

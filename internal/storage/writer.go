@@ -33,7 +33,7 @@ type writer struct {
 	handles    []*handle
 	entryBuf   []byte // scratch buffer for encoding a catalog entry
 
-	*changeSet                    // this transaction's element of the field sets
+	*changeSet                    // this transaction's element of writer.sets
 	sets             [2]changeSet // one for this transaction and one for the pending commit
 	garbage          []*buffer    // versions of base that this transaction has replaced or freed
 	changeCount      uint64       // number of mutating page operations, over all transactions

@@ -24,9 +24,8 @@ type Change struct {
 	// Replace makes a change without an ID replace the task with the same name, if there is one. A
 	// change to a replication hub always behaves this way.
 	Replace bool
-	// Etag, unless it is 0, is the etag that the task had when the caller read it, which is the
-	// Raft log index of the task's last change. If the task has changed since, Put returns a
-	// *state.OngoingConflictError.
+	// Etag, if not 0, is the task's etag (the Raft log index of its last change) as the caller read
+	// it. If the task has changed since, Put returns a *state.OngoingConflictError.
 	Etag uint64
 
 	Definition json.RawMessage   // see state.OngoingTask
@@ -195,8 +194,8 @@ func (c *Change) defaultName(d *state.Database, kind state.OngoingKind) string {
 	})
 }
 
-// withStoredSecrets returns sent with each mask replaced by the stored secret. A mask without a
-// stored secret is an error.
+// withStoredSecrets returns the sent secrets with each mask replaced by the stored secret. A mask
+// without a stored secret is an error.
 func withStoredSecrets(sent, stored map[string]string) (map[string]string, error) {
 	secrets := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(sent)) {

@@ -28,9 +28,9 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 	if err != nil {
 		return connection.String{}, err
 	}
-	// Check the privileges again, because this node's settings may differ from those of the node
-	// that accepted the connection string. On an unsecured node, every connection string counts as
-	// approved.
+	// Check the privileges again, because this node's settings may differ from the settings of the
+	// node that accepted the connection string. On an unsecured node, every connection string
+	// counts as approved.
 	if err := s.checkPrivileges(c, stored.ByOperator || s.security == nil); err != nil {
 		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
 	}
@@ -124,8 +124,8 @@ type ConnectionTest struct {
 	Sent       *connection.String   // a connection string from the caller; its masks refer to the stored secrets
 	ByOperator bool
 	Kind       string // the kind of task that will use the connection string; may be empty
-	// allow a connection without TLS for an encrypted database, like the task property
-	// AllowEtlOnNonEncryptedChannel
+	// AllowPlain permits a connection without TLS for an encrypted database, like the task property
+	// AllowEtlOnNonEncryptedChannel.
 	AllowPlain bool
 }
 

@@ -123,9 +123,9 @@ func seekETL(bound boundTask, position, from string) (string, error) {
 	return bound.resetPosition(position, "", from)
 }
 
-// resetPosition returns position with one transform reset to from, a starting point in any form
-// that job.FeedPoint accepts, such as "beginning" or "now". The empty transform name means all
-// transforms.
+// resetPosition returns position with one transform reset to the given starting point, which may
+// have any form that job.FeedPoint accepts, such as "beginning" or "now". The empty transform name
+// means all transforms.
 func (bound boundTask) resetPosition(position, transform, from string) (string, error) {
 	definition, err := etl.ParseDefinition(bound.def)
 	if err != nil {
@@ -188,9 +188,10 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	return d, change, err
 }
 
-// ResetETL restarts a transform of a task at from, a starting point in any form that job.FeedPoint
-// accepts, such as "beginning" or "now". The empty transform name means all transforms. The error
-// is of kind fault.NotFound, is a *feed.StartError, or comes from FindETL or Node.Propose.
+// ResetETL restarts a transform of a task at the given starting point, which may have any form that
+// job.FeedPoint accepts, such as "beginning" or "now". The empty transform name means all
+// transforms. The error is of kind fault.NotFound, is a *feed.StartError, or comes from FindETL or
+// Node.Propose.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	bound, err := s.bindETL(ctx, database, name)
 	if err != nil {

@@ -55,7 +55,7 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 
 // transformStatuses returns the status of each transform. If the task as a whole is failing or
 // stopped, every transform that is not paused is reported as retrying, with the task's reason. The
-// exception is a running task with a transform that is retrying already: the task's error is then
+// exception is a running task in which a transform is already retrying: the task's error is then
 // attributed to that transform, and the others keep their status. Batch statistics are only
 // reported on the task's owner.
 func (bound boundTask) transformStatuses(status job.TaskStatus) ([]etl.Status, error) {

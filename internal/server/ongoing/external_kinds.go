@@ -49,8 +49,8 @@ func checkHub(bound boundTask, _ state.OngoingTask, change *Change) error {
 }
 
 // checkSink validates a sink. It keeps the stored certificate unless the change includes one; an
-// empty certificate removes the stored one. It also rewrites the definition, so that it has a mask
-// for each secret that the sink will have, and no other secret properties.
+// empty certificate removes the stored one. It also rewrites the definition, so that it contains a
+// mask for each of the sink's secrets, and no other secret properties.
 func checkSink(bound boundTask, old state.OngoingTask, change *Change) error {
 	_, err := repldef.ParseSink(change.Definition)
 	if err := cmp.Or(err, bound.checkTLS()); err != nil {

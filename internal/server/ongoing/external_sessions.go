@@ -21,7 +21,7 @@ import (
 // externalSessions tracks the connections of one open database with other clusters. A session
 // continues only while the definition and the rights that allowed it stay the same.
 type externalSessions struct {
-	nextAttempt sync.Map // maps the key of a task that waits to reconnect to the time.Time of its next attempt
+	nextAttempt sync.Map // time.Time of the next attempt to reconnect, by task key
 
 	mu         sync.Mutex // guards the fields below
 	active     map[*externalSession]struct{}

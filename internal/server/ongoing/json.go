@@ -65,7 +65,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 
 // StoredJSON returns what TaskJSON would return after change was put. That can differ from the JSON
 // in change, because the Check hook of a kind may complete a definition. If change is invalid, the
-// result has its definition as it was sent.
+// result contains its definition as sent.
 func (s *Service) StoredJSON(d *state.Database, change Change) json.RawMessage {
 	cmd, err := s.preparePut(d, change)
 	if err != nil {

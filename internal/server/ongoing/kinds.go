@@ -46,9 +46,9 @@ type kindHooks struct {
 	Lag func(bound boundTask, position string) (job.Lag, error)
 	// Position formats a position for display. If it is nil, no position is shown.
 	Position func(bound boundTask, position string) string
-	// Seek returns the position that corresponds to from, a starting point such as job.Beginning,
-	// or a *job.StartingPointError. If Seek is nil, the task can only restart from the beginning,
-	// with an empty position.
+	// Seek returns the position for a starting point such as job.Beginning, or a
+	// *job.StartingPointError. If Seek is nil, the task can only restart from the beginning, with
+	// an empty position.
 	Seek func(bound boundTask, position, from string) (string, error)
 	// Details corrects and extends the details that are reported for every kind of task. It never
 	// blocks.

@@ -25,10 +25,9 @@ func queueSinkHooks() kindHooks {
 	}
 }
 
-// checkQueueSink validates a queue sink and its scripts. It rewrites the definition, so that the
-// property BrokerType has the value from the connection string, and has that exact name even if the
-// client wrote it in another case. It checks the queue names only if this node can use the
-// connection string.
+// checkQueueSink validates a queue sink and its scripts. It rewrites the definition, setting
+// BrokerType from the connection string and normalizing the case of that property's name. It checks
+// the queue names only if this node can use the connection string.
 func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error {
 	properties, mentor := parseProperties(change.Definition), ""
 	if err := properties.take("MentorName", &mentor); err != nil { // the Node.js client uses this property name

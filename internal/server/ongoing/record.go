@@ -60,9 +60,9 @@ func RedactedConnections(d *state.Database, connectionType string) map[string]js
 	return byName
 }
 
-// PutRecord removes the entries that AddToRecord has added from a client's record, and calls
-// propose with the result. It then stores the connection strings that are new or changed in the
-// record. d is the database that the record replaces, or an empty database with its name.
+// PutRecord strips a client's record of the entries added by AddToRecord, and calls propose with
+// the result. It then stores the connection strings that are new or changed in the record. d is the
+// database that the record replaces, or an empty database with its name.
 func (s *Service) PutRecord(
 	ctx context.Context, d *state.Database, record json.RawMessage,
 	propose func(json.RawMessage) (cluster.Result, error),
@@ -165,9 +165,9 @@ func (s *Service) stripConnections(
 	return state.MustMarshal(kept), nil
 }
 
-// equivalentJSON reports whether the JSON that a client has sent back is equivalent to the JSON
-// that it was shown. The comparison is lenient, because clients with typed records drop the
-// properties that they do not know, and add their own defaults.
+// equivalentJSON reports whether a client has sent back the equivalent of the JSON that it was
+// shown. The comparison is lenient, because clients with typed records drop the properties that
+// they do not know, and add their own defaults.
 func equivalentJSON(sent, shown []byte) bool {
 	var a, b any
 	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && equivalentValues("", a, b)

@@ -13,8 +13,8 @@ import (
 )
 
 // ListServerWide returns the server-wide replication with this name, or all of them if name is
-// empty. A server-wide replication is an external replication that is defined once and applies to
-// all databases that it does not exclude.
+// empty. A server-wide replication is an external replication that is defined once for all
+// databases, with optional exclusions.
 func (s *Service) ListServerWide(ctx context.Context, name string) []state.ServerWideReplication {
 	return taskconfig.ServerWideReplications(s.taskConfig.SyncedState(ctx)).List(taskconfig.Ref{Name: name})
 }

@@ -129,7 +129,7 @@ func (w *writer) operation(group string, r *Route) schema {
 	return op
 }
 
-// parameter returns the OpenAPI object for p. The argument in is "query" or "header".
+// parameter returns the OpenAPI object for p. Its "in" property is "query" or "header".
 func (w *writer) parameter(location, in string, p Param) schema {
 	name, required := strings.CutSuffix(p[0], "!")
 	text, defaultValue, hasDefault := strings.Cut(p[1], " = ")

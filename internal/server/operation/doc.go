@@ -13,6 +13,6 @@
 // Registry.Join (watch.go) subscribes to notifications about the operations of a database.
 //
 // The package knows nothing about the work itself or about HTTP. Progress and results are opaque
-// values that only the code that started the operation interprets, and they must not be modified
-// once they are reported.
+// values, interpreted only by the code that started the operation. They must not be modified once
+// they are reported.
 package operation

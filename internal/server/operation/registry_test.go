@@ -92,8 +92,7 @@ func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 	})
 }
 
-// Kill cancels only the given operation, and is idempotent. The ID 1 was never issued, because IDs
-// start at the current time in milliseconds.
+// Kill cancels only the given operation, and is idempotent.
 func TestKill_CancelsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(t)
@@ -108,6 +107,7 @@ func TestKill_CancelsWork(t *testing.T) {
 		if err := r.Kill("", id); err != nil {
 			t.Errorf("second Kill = %v, want nil", err)
 		}
+		// ID 1 was never issued, because IDs start at the current time in milliseconds.
 		wantKind(t, r.Kill("", 1), fault.NotFound)
 	})
 }

@@ -38,8 +38,8 @@ func (e *LoadError) Error() string {
 	return fmt.Sprintf("database %q could not be opened: %v%s", e.Name, e.Cause, RecoveryHint(e.Cause))
 }
 
-// RecoveryHint returns a suffix for the message of err that names the setting with which a damaged
-// environment can be opened. It is empty if no setting helps.
+// RecoveryHint returns a suffix for the message of err, naming the setting that lets a damaged
+// environment open. It is empty if no setting helps.
 func RecoveryHint(err error) string {
 	if !storage.IsInvalidJournal(err) {
 		return ""

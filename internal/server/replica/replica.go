@@ -79,7 +79,7 @@ type Source[T any] interface {
 	All() iter.Seq[T]
 }
 
-// ConfirmingNodes returns the tags of the nodes that count when a caller waits until replicas have
-// confirmed its write, as with the write concern Majority. Rehabs (failed or lagging replicas)
-// count, because otherwise the majority would shrink with each failed node.
+// ConfirmingNodes returns the tags of the nodes whose confirmations count toward a write concern
+// such as Majority. Rehabs (failed or lagging replicas) count, because otherwise the majority would
+// shrink with each failed node.
 func ConfirmingNodes(t *state.Topology) []string { return slices.Concat(t.Members, t.Rehabs) }

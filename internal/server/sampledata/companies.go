@@ -102,8 +102,8 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 	}
 }
 
-// externalID returns a unique code of five capital letters, and adds it to taken. It takes the
-// first letters of name, and increments the last one until the code is not in taken.
+// externalID returns a unique code of five capital letters, and marks it as taken. It starts with
+// the first letters of name, and increments the last one until the code is unused.
 func externalID(name string, taken map[string]bool) string {
 	letters := make([]byte, 0, 5)
 	for _, r := range strings.ToUpper(name) {

@@ -135,7 +135,7 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 }
 
 // expiredStateRemovals returns the changes that remove the saved ACME states whose certificates
-// expired more than expiredStateRetention ago, other than the state named except.
+// expired more than expiredStateRetention ago. The state with the given name is kept.
 func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityChange) {
 	snapshot, records := s.state(), &s.serving.acme.records
 	for name, r := range records.rows(snapshot) {

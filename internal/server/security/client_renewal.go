@@ -21,14 +21,14 @@ func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificat
 	return c
 }
 
-// keyIndex maps each key hash to the registered certificate with that key that expires last. It is
+// keyIndex maps each key hash to the latest-expiring registered certificate with that key. It is
 // valid for one version of the certificate table.
 type keyIndex struct {
 	source *state.SecurityTable
 	latest map[string]Client
 }
 
-// latestWithKey returns the registered certificate with the given key hash that expires last.
+// latestWithKey returns the latest-expiring registered certificate with the given key hash.
 func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 	st := s.state()
 	index := s.serving.byKey.Load()

@@ -32,8 +32,8 @@ func newClient(name string, c *x509.Certificate, g access.Grant) Client {
 	}
 }
 
-// Identify authenticates a client by the chain that it presented in a TLS handshake, which proved
-// that it has the key of the first certificate. Errors are of type *errcode.Error.
+// Identify authenticates a client by its certificate chain. The TLS handshake has already proved
+// possession of the first certificate's key. Errors are of type *errcode.Error.
 //
 // Identify is only for the HTTP API: the clearance ClusterNode does not make its holder a node of
 // the cluster.

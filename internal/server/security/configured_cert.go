@@ -50,10 +50,9 @@ func (s *Service) Refresh(ctx context.Context) error {
 // updateServingCerts puts it into use.
 func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(ctx, false) }
 
-// reload loads the configured certificate. Unless force is set, it skips content that has not
-// changed, except that content that failed to load is tried again after retryInterval. It compares
-// content rather than modification times, which also works when a symlink is swapped, as with
-// Kubernetes secrets.
+// reload loads the configured certificate. Unless force is set, it skips unchanged content, but
+// retries a failed load after retryInterval. It compares content rather than modification times,
+// which also works when a symlink is swapped, as with Kubernetes secrets.
 func (s *Service) reload(ctx context.Context, force bool) error {
 	configured, settings := &s.serving.configured, &s.opts.Config.Certificates
 	if !settings.Configured() {

@@ -80,7 +80,7 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess 
 	}
 	if countInDatabase >= hubAccessesMax {
 		return fault.Errorf(fault.Invalid,
-			"the hubs of a database take up to %d certificates: revoke unused ones",
+			"the hubs of a database can have at most %d certificates: revoke unused ones",
 			hubAccessesMax)
 	}
 	return s.applyChanges(ctx, requestID, append(changes, put)...)
@@ -106,7 +106,7 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, 
 			return s.applyChanges(ctx, requestID, s.sinks.remove(name))
 		}
 	}
-	return fault.Errorf(fault.Invalid, "no access of the hub has the thumbprint %.64q", thumbprint)
+	return fault.Errorf(fault.Invalid, "no certificate registered for the hub has the thumbprint %.64q", thumbprint)
 }
 
 // IdentifySink returns the registration for hub h of the certificate that a sink presented in a TLS

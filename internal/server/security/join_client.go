@@ -142,8 +142,8 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 }
 
 // installCredentials stores the credentials that a member has sent to this joining node: the
-// cluster key, the CAs and the node certificate. It stores the node certificate last, so that a
-// node that has the certificate also has everything else.
+// cluster key, the CAs and the node certificate. It stores the node certificate last, so that its
+// presence implies that the rest is stored.
 func (s *Service) installCredentials(ctx context.Context, admitted join.Admitted) error {
 	defer clear(admitted.ClusterKey)
 	chain, chainErr := parseCertificates(admitted.Chain)

@@ -142,9 +142,9 @@ func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, candi
 	return request, candidate, conn.SetReadDeadline(time.Time{})
 }
 
-// checkReachable dials back to the address that the new node advertises, and checks that the server
-// at that address presents the key with the hash keyHash, as the new node did on joinConn. It runs
-// before the join consumes a use of the token.
+// checkReachable dials back to the new node's advertised address, and checks that the server there
+// presents the key with the hash keyHash, as the new node did on joinConn. It runs before the join
+// consumes a use of the token.
 func (s *Service) checkReachable(ctx context.Context, joinConn net.Conn, address, keyHash string) error {
 	if IsLoopback(addressHost(address)) && !IsLoopback(addressHost(joinConn.RemoteAddr().String())) {
 		return errcode.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)

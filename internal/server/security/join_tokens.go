@@ -37,12 +37,12 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	switch {
 	case utf8.RuneCountInString(t.Name) > nameLengthMax || strings.ContainsFunc(t.Name, unicode.IsControl):
 		return t, "", fault.Errorf(fault.Invalid,
-			"the name of a join token can have up to %d printable characters",
+			"the name of a join token must have at most %d printable characters",
 			nameLengthMax)
 	case validFor < time.Second || validFor > joinTokenLifetimeMax:
-		return t, "", fault.Errorf(fault.Invalid, "a join token can be valid for a second to a year")
+		return t, "", fault.Errorf(fault.Invalid, "the lifetime of a join token must be between one second and one year")
 	case t.MaxUses < 0 || t.MaxUses > tokenUsesMax:
-		return t, "", fault.Errorf(fault.Invalid, "a join token can be limited to 1 to %d uses", tokenUsesMax)
+		return t, "", fault.Errorf(fault.Invalid, "the use limit of a join token must be between 1 and %d", tokenUsesMax)
 	}
 	_, signer, ok := s.signingRecord(s.state())
 	if !ok {

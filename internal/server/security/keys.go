@@ -142,7 +142,7 @@ func (k *Keys) find(ctx context.Context, idText string) (row[keyRecord], error) 
 	id, ok := login.ParseID(idText)
 	if !ok { // do not quote idText in the error, since it may be a complete key with its secret
 		return row[keyRecord]{}, fault.Errorf(fault.Invalid,
-			"the ID of an API key has 32 hexadecimal digits: see rookery api-key list")
+			"the ID of an API key must be 32 hexadecimal digits: see rookery api-key list")
 	}
 	if _, ok := k.service.keys.records.rows(k.service.state())[id.String()]; !ok {
 		if err := k.service.catchUp(ctx); err != nil {

@@ -59,9 +59,9 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	return response, caller, nil
 }
 
-// checkOrigin rejects a login that the client sent to another server, which relayed it here. If
-// such a login succeeded, the client would reveal its token to the other server with its next
-// request. It also rejects a login over plain HTTP, unless the settings allow that.
+// checkOrigin rejects a login that another server has relayed here. If such a login succeeded, the
+// client would reveal its token to the other server with its next request. It also rejects a login
+// over plain HTTP, unless the settings allow that.
 func (s *Service) checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
 	switch {

@@ -62,8 +62,8 @@ func (s *Service) SessionCookie() string {
 	return "__Host-rookery-" + hex.EncodeToString(sum[:4])
 }
 
-// SignIn starts a Studio session. The parameter text is the API key that the user has entered, and
-// source is the peer's address. It returns the value of the session cookie.
+// SignIn starts a Studio session for a user who has entered an API key from the peer address
+// source. It returns the value of the session cookie.
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {

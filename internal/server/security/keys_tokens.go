@@ -58,9 +58,9 @@ func (s *Service) authenticateToken(
 	return token, r, err
 }
 
-// verifyToken reports whether token was signed with the secret of the key r, and is of the kind
-// given by the parameter use (login.Bearer or login.Session). For dummyKey it does a verification
-// whose result it discards, so that the timing does not reveal an unknown key.
+// verifyToken reports whether token was signed with the secret of the key r, and was issued for the
+// given use (login.Bearer or login.Session). For dummyKey it does a verification whose result it
+// discards, so that the timing does not reveal an unknown key.
 func (s *Service) verifyToken(r *keyRecord, token login.Token, use login.Use) bool {
 	if r == dummyKey() {
 		token.Verify(use, r.Public)

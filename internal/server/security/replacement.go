@@ -141,8 +141,7 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 
 // renewIfDue runs Renew.Exec once per programInterval if this node is the leader, and uploads the
 // certificate that the program prints. Unless the current certificate is from ACME, the printed one
-// only replaces it if it expires later, so that a program that prints an outdated certificate
-// cannot undo a replacement.
+// only replaces it if it expires later, so that outdated output cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
 	replacement, renewProgram, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
 	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewExecAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {

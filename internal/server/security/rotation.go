@@ -138,7 +138,7 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	st := s.awaitRenewals(ctx)
 	if tags, votersNotRenewed := s.nodesNotRenewed(st); 2*votersNotRenewed >= st.VoterCount() {
 		return fault.Errorf(fault.Invalid,
-			"the old authority is still trusted, because the cluster would lose its majority without node %s:"+
+			"the old CA is still trusted, because the cluster would lose its majority without node %s:"+
 				" check its log, and rotate again",
 			strings.Join(tags, ", "))
 	}
@@ -222,8 +222,8 @@ func (s *Service) finishRotation(ctx context.Context) error {
 	return s.retireAuthorities(ctx, st)
 }
 
-// retireAuthorities marks the CAs that do not sign in st as retired, so that they are no longer
-// trusted. Of the CAs that were retired earlier, it removes all but the last retiredMax.
+// retireAuthorities marks all CAs in st except the signing one as retired, so that they are no
+// longer trusted. Of the CAs that were retired earlier, it removes all but the last retiredMax.
 func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retiredEtags []uint64

@@ -65,7 +65,7 @@ func (t *table[T]) put(name string, value T) state.SecurityChange {
 	return state.SecurityChange{Kind: t.kind, Name: name, Value: state.MustMarshal(value)}
 }
 
-// remove returns the change that deletes the record name. It does not apply the change.
+// remove returns the change that deletes the named record. It does not apply the change.
 func (t *table[T]) remove(name string) state.SecurityChange {
 	return state.SecurityChange{Kind: t.kind, Name: name}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // failLogin counts a failed login, waits for the throttling delay that earlier failures have
-// caused, and then returns the error given as refusal. If too many attempts are already waiting, it
+// caused, and then returns the given refusal. If too many attempts are already waiting, it
 // returns a *throttle.BusyError instead.
 //
 // source is the client's network address. name identifies the credential that the client tried, and

@@ -87,7 +87,7 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	}
 	if err := verifyChain(chain, store.authorities, now); err != nil {
 		if _, known := s.findIssuer(s.state(), leaf); known {
-			return peer, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", peer.Instance)
+			return peer, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by a retired CA", peer.Instance)
 		}
 		return peer, errcode.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", peer.Instance, err)
 	}

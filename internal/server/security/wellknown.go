@@ -50,7 +50,7 @@ func (s *Service) loadWellKnown() error {
 				issuer.Subject.CommonName)
 		}
 		if _, isClusterCA := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; isClusterCA {
-			return errcode.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
+			return errcode.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin must not include the cluster's own CA, which would make every user an administrator")
 		}
 		wellKnown.issuers = append(wellKnown.issuers, issuer)
 		wellKnown.roots.AddCert(issuer)

@@ -105,7 +105,7 @@ type editAttempt struct {
 
 // retryEdit calls attempt with the current state, and retries if a concurrent request has changed
 // or created the subscription. A name that is taken only counts as such a race if the attempt's own
-// state did not have it yet. retryEdit makes at most editAttemptsMax attempts.
+// state did not contain it yet. retryEdit makes at most editAttemptsMax attempts.
 func (s *Service) retryEdit(
 	ctx context.Context, requestID, dbName string, attempt func(*editAttempt) (Result, error),
 ) (result Result, err error) {
@@ -207,7 +207,7 @@ func Check(db *database.DB, def state.Subscription) error {
 	return asInvalidError(err)
 }
 
-// encodeProgress returns p, encoded, with its position set to the starting point from.
+// encodeProgress returns p, encoded, with its position set to the given starting point.
 func (e *editAttempt) encodeProgress(p job.Progress, from string) ([]byte, error) {
 	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
 	if err != nil {
@@ -269,8 +269,8 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 	return Result{Ref: taskconfig.Ref{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
 }
 
-// HasAllWrites reports whether db has all writes of the change vector in text, so that a
-// subscription can start from that vector. It returns false if the vector is empty or invalid.
+// HasAllWrites reports whether db contains all writes covered by the change vector in text, so that
+// a subscription can start from that vector. It returns false if the vector is empty or invalid.
 func HasAllWrites(db *database.DB, text string) bool {
 	position, err := changevector.Parse(text)
 	if err != nil || len(position) == 0 {

@@ -27,7 +27,7 @@ type workersRequest struct {
 	Names                []string
 	Drop                 bool   `json:",omitempty"`
 	WorkerID             string `json:",omitempty"` // the worker to drop; empty means all
-	History              bool   `json:",omitempty"` // if set, the response has the history instead of the status
+	History              bool   `json:",omitempty"` // requests the history instead of the status
 }
 
 // workersResponse is the owner's response for one subscription.

@@ -79,7 +79,7 @@ func (s *Service) FindWorkerPort(ctx context.Context, tag string, local net.Addr
 		if err == nil {
 			return p
 		}
-		s.log.Debug("the owner of a subscription does not respond", "node", tag, "err", err)
+		s.log.Debug("subscription owner did not respond", "node", tag, "err", err)
 	}
 	return s.OwnWorkerPort(local)
 }

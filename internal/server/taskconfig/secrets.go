@@ -56,8 +56,8 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 
 // SealSecrets returns the secrets of a task or connection string of d in the form in which the
 // cluster state stores them. That form is encrypted, unless there is no key that all nodes share
-// (see storedAsPlaintext). d is nil for a server-wide task. old and stored are the previous secrets
-// in plain and in sealed form.
+// (see storedAsPlaintext). d is nil for a server-wide task. The arguments old and stored hold the
+// previous secrets, in plain and sealed form.
 //
 // If the secrets have not changed, SealSecrets returns stored, so that a task whose definition has
 // not changed is not restarted. The exception is a secured cluster in which stored is not sealed

@@ -33,11 +33,10 @@ type encoder struct {
 // send writes one message.
 func (e *encoder) send(message any) error { return e.sendIfIdle(nil, message) }
 
-// sendIfIdle is like send, but writes nothing while the flag unacknowledged is set, which means
-// that a batch has been sent and awaits its acknowledgment. A confirmation that followed that batch
-// would look to the client like the confirmation of that batch. sendIfIdle rules this out by
-// checking the flag under the same lock under which sendBatch sets it. If the pointer is nil, it
-// always sends.
+// sendIfIdle is like send, but writes nothing while the unacknowledged flag shows that a batch
+// awaits its acknowledgment. The client would attribute any confirmation to that batch. sendIfIdle
+// rules this out by checking the flag under the same lock under which sendBatch sets it. If the
+// pointer is nil, it always sends.
 func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
 	text, err := json.Marshal(message)
 	if err != nil {
@@ -68,8 +67,8 @@ func (e *encoder) heartbeat() error {
 	return e.err
 }
 
-// sendBatch sets unacknowledged, and then writes the messages of b that the protocol version
-// supports.
+// sendBatch sets the unacknowledged flag, and then writes the messages of b that the protocol
+// version supports.
 func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *atomic.Bool) error {
 	buf := bufferPool.Get().(*[]byte)
 	defer bufferPool.Put(buf)

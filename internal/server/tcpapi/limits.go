@@ -24,9 +24,8 @@ const (
 	// stopGrace is the part of closeTimeout in which a worker may still finish and acknowledge its
 	// batch when the node stops.
 	stopGrace = time.Second
-	// handlerTimeout limits how long the message with the reason for closing is delayed while the
-	// worker's handler, which is the application's callback in the client, is still processing a
-	// batch. See session.awaitHandler.
+	// handlerTimeout limits how long the final message is delayed while the worker's handler (the
+	// application's callback in the client) is still processing a batch. See session.awaitHandler.
 	handlerTimeout = 10 * time.Minute
 	// inUseGrace is how long the previous worker has to disconnect before a new worker is rejected.
 	// An application that replaces its worker connects the new one without waiting for the server

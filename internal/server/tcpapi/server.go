@@ -37,7 +37,7 @@ type worker interface {
 // serverNode implements node for a running server.
 type serverNode struct{ *server.Server }
 
-// connect connects a worker to the subscription name. If this node has no replica of the database,
+// connect connects a worker to the named subscription. If this node has no replica of the database,
 // it returns a *subscription.NotOwnerError, which redirects the worker to the owner.
 func (n serverNode) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
 	hub, err := n.Subscriptions().Hub(ctx, database)

@@ -226,10 +226,9 @@ func (s *session) awaitAck(ctx context.Context, w worker) error {
 	return ctx.Err()
 }
 
-// awaitHandler delays the end of the connection while the handler, which is the application's
-// callback in the client, is still processing a batch. The Node.js client cannot react until its
-// handler returns, and an earlier end causes an unhandled promise rejection that terminates its
-// process.
+// awaitHandler delays the end of the connection while the handler (the application's callback in
+// the client) is still processing a batch. The Node.js client cannot react until its handler
+// returns, and an earlier end causes an unhandled promise rejection that terminates its process.
 func (s *session) awaitHandler(ctx context.Context) {
 	if !s.unacknowledged.Load() || s.out.hasFailed() {
 		return

@@ -21,9 +21,9 @@ import (
 
 const testWriteTimeout = time.Minute
 
-// fakeNode implements both the interface node and the interface worker, so it is also the single
-// worker that connect returns. The test sends the worker's batches on the channel batches, and ends
-// the worker with the method end. The fake grants access to every database except "Secret".
+// fakeNode implements both the node and worker interfaces, so it is also the single worker that
+// connect returns. The test sends the worker's batches on fakeNode.batches, and ends the worker
+// with fakeNode.end. The fake grants access to every database except "Secret".
 //
 // The fields closed and released record that the session has called Close and Release. The fields
 // options and revoke hold what the session last passed to connect and authorize.

@@ -46,9 +46,9 @@ func (t *Throttle) Failed(source, name string) {
 	}
 }
 
-// Succeeded records a successful login, which exempts source from the failures that other sources
-// have with this name. The source's own failures still count, so that one valid login does not buy
-// further guesses.
+// Succeeded records a successful login, which exempts source from delays caused by other sources'
+// failures for this name. The source's own failures still count, so that one valid login does not
+// buy further guesses.
 func (t *Throttle) Succeeded(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

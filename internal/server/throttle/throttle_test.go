@@ -40,9 +40,6 @@ func TestThrottle_DoublesDelayAndExpiresFailures(t *testing.T) {
 	})
 }
 
-// After the first check, the others show in order that a name's failures delay a new source, but
-// not a source that has logged in with that name; that this exemption does not cover other names;
-// and that IPv6 addresses share their failures within a /64 prefix, but not beyond it.
 func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
@@ -52,9 +49,11 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 		th.Succeeded("192.0.2.1:1", "eve")
 		// a success does not reset the source's own failures
 		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayMin)
+		// A name's failures delay a new source, but not one that has logged in with that name.
 		wantDelay(t, &th, "192.0.2.2:1", "ann", delayMin)
 		wantDelay(t, &th, "192.0.2.9:2", "ann", 0)
-		wantDelay(t, &th, "192.0.2.9:2", "bob", delayMin)
+		wantDelay(t, &th, "192.0.2.9:2", "bob", delayMin) // the exemption does not cover other names
+		// IPv6 addresses share their failures only within a /64 prefix.
 		wantDelay(t, &th, "2001:db8::ffff", "", delayMin)
 		wantDelay(t, &th, "2001:db8:0:1::1", "", 0)
 	})

@@ -18,8 +18,8 @@ import (
 const (
 	HTTP = "http/1.1"
 	// Workers is the protocol of subscription workers (see package tcpapi). They are recognized by
-	// their first byte, which starts a JSON object, as no HTTP request does. Such connections may
-	// or may not use TLS, so the code that accepts them must check.
+	// their first byte, the opening brace of a JSON object, which cannot start an HTTP request.
+	// Such connections may or may not use TLS, so the code that accepts them must check.
 	Workers = "workers"
 	// Nodes is the protocol between the nodes of an unsecured cluster. On a port without TLS, every
 	// client that is not a worker is assumed to be a node.
@@ -133,7 +133,7 @@ func (p *Port) accept(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			p.opts.Logger.Warn("cannot accept a connection", "err", err)
+			p.opts.Logger.Warn("failed to accept connection", "err", err)
 			<-time.After(acceptRetryDelay)
 			continue
 		}

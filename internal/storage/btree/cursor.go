@@ -132,7 +132,7 @@ type Pair struct {
 }
 
 // NextBatch fills batch with the current entry and the following ones in direction dir, which is 1
-// or -1, and returns their number. It stops when batch is full or at the end of the current leaf.
+// or -1, and returns their count. It stops when batch is full or at the end of the current leaf.
 // The cursor is left on the last entry returned, so the caller continues with Next or Prev.
 // NextBatch is the fast way to iterate over many entries.
 //

@@ -2,8 +2,8 @@
 // values; FixedTree has uint64 keys and values of one fixed size.
 //
 // Start at View.Get (view.go) and Tree.Put (tree.go). Page splits are in split.go, and deletion and
-// merging in delete.go. The files fixed_*.go have the same parts for FixedTree. The page layout is
-// described in format.go and docs/format/btree.md.
+// merging in delete.go. The files fixed_*.go contain the equivalents for FixedTree. The page layout
+// is described in format.go and docs/format/btree.md.
 //
 // A tree consists of a State, which the caller stores with its transaction, and of pages, which the
 // tree accesses through the four operations of Pages: Page, Alloc, Copy and Free. A page keeps its
@@ -19,8 +19,8 @@
 //     slot that repeats the previous one, and so reserves space for an insert (gaps.go).
 //   - Dead bytes are the parts of a page that removed or shortened entries have left behind. They
 //     become usable again when the page is defragmented.
-//   - An overflow run, or just run, is a sequence of adjacent pages that stores one value that is
-//     too long for a leaf.
+//   - An overflow run, or just run, is a sequence of adjacent pages that stores a single value too
+//     long for a leaf.
 //   - A separator is a key in a branch page. It is the lower bound of the keys below its child.
 //
 // The package does no I/O, takes no locks and starts no goroutines. It does not trust page

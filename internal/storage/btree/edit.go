@@ -73,8 +73,7 @@ func (n node) fillSlots(i, end, off int) {
 
 // releaseEntry marks the bytes of entry i as dead, or adds them to the contiguous free space if
 // they are adjacent to it. It does not change the slot. It returns false if the page is malformed:
-// the entry is out of bounds, or the header counts more dead bytes than the area of the entries
-// has.
+// the entry is out of bounds, or the header counts more dead bytes than the entry area contains.
 func (n node) releaseEntry(i int) bool {
 	e, ok := n.entry(i)
 	if !ok {
@@ -89,8 +88,8 @@ func (n node) releaseEntry(i int) bool {
 	return dead <= page.SizeBytes-page.Upper(n)
 }
 
-// replace replaces old, the entry of a leaf whose first slot is i, with e, which has the same key.
-// It overwrites old in place if the new value is not longer, and otherwise writes e to the
+// replace replaces the old leaf entry, whose first slot is i, with e, which has the same key.
+// It overwrites the entry in place if the new value is not longer, and otherwise writes e to the
 // contiguous free space. If that space is too small, fits is false and the page is unchanged. ok is
 // false if the page is malformed.
 func (n node) replace(i int, old, e entry) (fits, ok bool) {

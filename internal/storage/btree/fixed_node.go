@@ -144,7 +144,8 @@ func (n fixedNode) moveTail(keptCount int, dst fixedNode) {
 	dst.setCount(dstCount + moved)
 }
 
-// moveHead moves entries 0 to moved-1 of n to the end of dst, which must have space for them.
+// moveHead moves the given number of entries from the front of n to the end of dst, which must have
+// space for them.
 func (n fixedNode) moveHead(moved int, dst fixedNode) {
 	count := n.count()
 	n.copyHead(moved, dst)

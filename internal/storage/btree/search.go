@@ -47,8 +47,8 @@ const smallSearchMax = 8
 const slotsPerCacheLine = 64 / slotBytes
 
 // narrowByHeads returns a subrange of [lo, hi) that contains all entries whose heads equal
-// wantHead. Earlier entries have smaller heads, and later entries have greater ones. The parameter
-// skip is the byte offset in each key at which its head starts.
+// wantHead. Earlier entries have smaller heads, and later entries have greater ones. Each head
+// starts at key[skip].
 //
 // It compares several heads per round, in three phases. If the range starts at the beginning of the
 // page and covers 2 to 16 cache lines of slots, it first probes one slot per cache line. It then
@@ -90,8 +90,8 @@ func (n node) narrowByHeads(lo, hi, skip int, wantHead uint64) (int, int) {
 	return lo + below, hi - above
 }
 
-// A probes value selects the entries at index base + (k*step)>>shift, for k = 1, 2, and so on. The
-// field skip is the byte offset in each key at which its head starts.
+// A probes value selects the entries at index base + (k*step)>>shift, for k = 1, 2, and so on. Each
+// head starts at key[skip].
 type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) entries that probe selects, and counts how
@@ -169,7 +169,7 @@ func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 	return h >> unused << unused
 }
 
-// headAfter is like headAt, but skips the first skip bytes of the key.
+// headAfter is like headAt, but the head starts at key[skip].
 func headAfter(p *[page.SizeBytes]byte, i, skip int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[page.HeaderBytes+slotBytes*i:])), page.SizeBytes-entryHeaderBytes)
 	loadOff := min(off+keyOff+skip, page.SizeBytes-8)

@@ -331,8 +331,6 @@ func TestPut_ResizesSoleEntryOfFragmentedPage(t *testing.T) {
 	}
 }
 
-// In the encoded state, byte 8 is the depth, which may be at most 24, and byte 41 is the value
-// size, which may be at most 64.
 func TestDecodeState_RejectsInvalidState(t *testing.T) {
 	valid := btree.FixedState{
 		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
@@ -357,6 +355,7 @@ func TestDecodeState_RejectsInvalidState(t *testing.T) {
 		changed[index] = b
 		return changed
 	}
+	// Byte 8 is the depth (at most 24), and byte 41 is the value size (at most 64).
 	wantCorrupt("depth 0 with a root", withByte(8, 0))
 	wantCorrupt("depth 25", withByte(8, 25))
 	wantCorrupt("values of 65 bytes", withByte(41, 65))

@@ -62,10 +62,9 @@ func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 // (dictionaries that are trained but not committed yet), and newDictionary unless it is nil. The
 // caller must hold trainMu, unless the service is still being opened.
 //
-// A dictionary that an uncommitted transaction has registered is still a candidate, and a
-// dictionary that such a transaction has dropped is still in the committed registry. The files
-// therefore contain every dictionary that values need, whichever transaction is the last to survive
-// a crash.
+// Until a transaction commits, a dictionary that it registers remains a candidate, and one that it
+// drops remains in the committed registry. The files therefore contain every dictionary that values
+// need, whichever transaction is the last to survive a crash.
 func (s *Service) writeCopies(newDictionary *zdict.Dictionary) error {
 	c, err := s.collectCopies(newDictionary)
 	if err != nil {

@@ -59,9 +59,8 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	c.byID.Store(&next)
 }
 
-// evict removes the first decoder that it finds whose recentlyUsed flag is not set, and clears the
-// flags of the decoders that it passes on the way. If all flags were set, it removes nothing, and
-// the caller must call it again.
+// evict removes the first decoder whose recentlyUsed flag is not set, and clears the flags of the
+// ones before it. If all flags were set, it removes nothing, and the caller must call it again.
 func evict(decoders map[uint32]*cachedDecoder) {
 	for id, d := range decoders {
 		if id != 0 && !d.recentlyUsed.Swap(false) {

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Decompress appends to dst the value whose stored form is in stored, which must have been read
-// from tx. It needs no Session, so it keeps working if the caller has turned off compression for
-// new values. It does not allocate if dst is large enough and the dictionary's decoder is cached.
+// Decompress decodes a stored value, which must have been read from tx, and appends the result to
+// dst. It needs no Session, so it keeps working if the caller has turned off compression for new
+// values. It does not allocate if dst is large enough and the dictionary's decoder is cached.
 //
 // On error it returns dst unchanged, with a *zdict.CorruptError, a *zdict.UnknownDictionaryError, a
 // *CorruptError or a storage error.

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports an inconsistent registry, or a value that refers to a dictionary that was
-// registered after the snapshot in which the value was found.
+// CorruptError reports an inconsistent registry, or a value whose dictionary is newer than the
+// snapshot containing the value.
 type CorruptError struct {
 	Dictionary uint32 // 0 if the error is not about one dictionary
 	Reason     string

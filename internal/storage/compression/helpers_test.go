@@ -35,7 +35,7 @@ type testStore struct {
 	disk vfs.FS
 	env  *storage.Env
 	svc  *compression.Service
-	opts compression.Options // the test's options, which the method open completes
+	opts compression.Options // the test's options, completed by testStore.open
 
 	writing *writeTx // the open transaction, if any; a failed test must roll it back, or Close would block
 }
@@ -236,7 +236,8 @@ func (s *testStore) putMany(t tester, name, prefix string, orders *compressionte
 	return written
 }
 
-// train runs the trainings that are due, and fails the test unless they produce want dictionaries.
+// train runs the trainings that are due, and fails the test unless they produce the expected number
+// of dictionaries.
 func (s *testStore) train(t tester, want int) {
 	t.Helper()
 	got, err := s.svc.Train()

@@ -15,8 +15,8 @@ const (
 	// collectorsMax limits the collectors, which are the names that collect samples at the same
 	// time. Each uses up to 1 MiB.
 	collectorsMax = 16
-	// collectorIdleValues is the number of values written under other names after which a collector
-	// that has received no samples may be stopped, so that another name can collect instead.
+	// collectorIdleValues is how long a collector may go without samples, counted in values written
+	// under other names, before it may be stopped in favor of another name.
 	collectorIdleValues = 1 << 16
 	// samplesMax is the capacity of one reservoir.
 	samplesMax = 512

@@ -151,7 +151,7 @@ func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 }
 
 // dropUnused removes the dictionaries that have no references and are not current, and returns
-// their number.
+// their count.
 func dropUnused(tx *storage.WriteTx) (int, error) {
 	unused, err := listUnused(tx)
 	if err != nil || len(unused) == 0 {

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// A reservoir holds samples: values that it has selected, uniformly at random, from the values
-// offered to it (Vitter, "Random Sampling with a Reservoir", ACM TOMS 1985, algorithm R). It keeps
-// at most samplesMax samples of up to zdict.SampleBytesMax each.
+// A reservoir holds a uniform random sample of the values offered to it (Vitter, "Random Sampling
+// with a Reservoir", ACM TOMS 1985, algorithm R). It keeps at most samplesMax samples of up to
+// zdict.SampleBytesMax each.
 type reservoir struct {
 	// number of values offered, whether or not they were kept
 	seen uint64

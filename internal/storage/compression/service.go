@@ -91,7 +91,7 @@ func (s *Service) openCopies() error {
 	}
 	if err := s.writeCopies(nil); isNewerFormat(err) {
 		return err
-	} else if err != nil { // the registry has the dictionaries, and the next training tries again
+	} else if err != nil { // the registry holds the dictionaries, and the next training tries again
 		s.opts.Logger.Warn("failed to repair dictionary copies", "dir", s.opts.Dir, "err", err)
 	}
 	return nil

@@ -29,7 +29,7 @@ type nameState struct {
 	name          string
 	current       uint32  // dictionary for new values, or 0 for none
 	expectedRatio float64 // the ratio expected of that dictionary
-	values        int     // number of values that record has counted in this session
+	values        int     // number of values recorded in this session
 	rawBytes      int     // their total size before compression
 	storedBytes   int     // their total size after compression
 	// whether the session keeps samples of the values
@@ -87,7 +87,7 @@ func (s *Session) adjustRefs(dictionary uint32, increment bool) error {
 	return adjustRefCount(s.tx, dictionary, increment)
 }
 
-// DropUnused removes the dictionaries that no value needs any more, and returns their number. They
+// DropUnused removes the dictionaries that no value needs any more, and returns their count. They
 // remain in the copies until these are next rewritten.
 func (s *Session) DropUnused() (int, error) {
 	invariant.Assert(!s.ended, "DropUnused called after the session ended")

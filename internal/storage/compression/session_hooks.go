@@ -124,9 +124,9 @@ func (s *Service) mergeSession(session *Session) {
 	}
 }
 
-// dropStaleCandidateLocked drops name's candidate once the committed state has a different current
-// dictionary than the one that the candidate was meant to replace. Normally that is because the
-// candidate itself has been committed.
+// dropStaleCandidateLocked drops name's candidate once the dictionary that it was meant to replace
+// is no longer current in the committed state. Normally that is because the candidate itself has
+// been committed.
 func (s *Service) dropStaleCandidateLocked(tx storage.Tx, name string) {
 	c := s.candidates[name]
 	if c == nil {

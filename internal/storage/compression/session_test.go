@@ -275,7 +275,7 @@ func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 }
 
 // retrain writes orders until a new dictionary is trained, and then 20 orders that use it, under
-// keys that start with "after". It records every order that it writes in the map expected. The
+// keys that start with "after". It records every order that it writes in the given map. The
 // caller must first change orders.Era, so that the current dictionary no longer fits.
 func (s *testStore) retrain(t tester, orders *compressiontest.Orders, expected map[string][]byte) {
 	t.Helper()

@@ -54,8 +54,8 @@ func (k *ExternalKeys) AppendName(dst, name []byte) []byte {
 	return k.appendXORKeyStream(append(dst, tag[:]...), name, &tag)
 }
 
-// OpenName decrypts the output of AppendName and appends the name to dst. If sealed was modified or
-// sealed with another key, it returns dst unchanged and false.
+// OpenName decrypts the output of AppendName and appends the name to dst. If the input was modified
+// or sealed with another key, it returns dst unchanged and false.
 func (k *ExternalKeys) OpenName(dst, sealed []byte) (name []byte, ok bool) {
 	if len(sealed) < NameTagBytes {
 		return dst, false
@@ -92,8 +92,8 @@ func (k *ExternalKeys) AppendValue(dst, value []byte, nonce *[ExternalNonceBytes
 	return aead.Seal(append(dst, nonce[:]...), shortNonce(nonce), value, associated)
 }
 
-// OpenValue decrypts the output of AppendValue and appends the value to dst. If sealed or
-// associated has changed, or the key is wrong, it returns dst unchanged and false.
+// OpenValue decrypts the output of AppendValue and appends the value to dst. If the sealed or
+// associated data has changed, or the key is wrong, it returns dst unchanged and false.
 func (k *ExternalKeys) OpenValue(dst, sealed, associated []byte) (value []byte, ok bool) {
 	if len(sealed) < ExternalNonceBytes+chacha20poly1305.Overhead {
 		return dst, false

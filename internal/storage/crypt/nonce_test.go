@@ -108,6 +108,6 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	}
 	slices.Sort(writeHashes)
 	if distinct := len(slices.Compact(writeHashes)); distinct != writes {
-		t.Errorf("%d of %d page writes used a nonce again", writes-distinct, writes)
+		t.Errorf("%d of %d page writes reused a nonce", writes-distinct, writes)
 	}
 }

@@ -2,8 +2,8 @@ package crypt
 
 // SealRecord encrypts the payload of transaction tx's record in place, and writes its tag. nonce
 // must be random, because the ID of a transaction that was lost in a crash is used again, and with
-// it the key that is derived from the ID. associated is authenticated too; it is the record's final
-// header with the hash and tag zeroed.
+// it the key that is derived from the ID. The associated data is authenticated too; it is the
+// record's final header with the hash and tag zeroed.
 func (k *Keys) SealRecord(payload []byte, tag *[TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte) {
 	k.seal(&k.journal, tx, payload, tag[:], nonce[:], associated)
 }

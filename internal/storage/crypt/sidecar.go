@@ -19,8 +19,8 @@ func (k *Keys) SealSidecar(dst, plain, associated []byte, nonce [NonceBytes]byte
 	return dst
 }
 
-// OpenSidecar decrypts the output of SealSidecar and appends the plaintext to dst. If sealed or
-// associated has changed, it returns dst unchanged and a *TamperError.
+// OpenSidecar decrypts the output of SealSidecar and appends the plaintext to dst. If the sealed or
+// associated data has changed, it returns dst unchanged and a *TamperError.
 func (k *Keys) OpenSidecar(dst, sealed, associated []byte) ([]byte, error) {
 	if len(sealed) < sidecarHeaderBytes {
 		return dst, &TamperError{Part: RecordPart, Number: sidecarTx, Reason: BadSize}

@@ -37,8 +37,9 @@ func AppendWrapped(dst []byte, master, key *[KeyBytes]byte, nonce *[WrapNonceByt
 	return aead.Seal(dst, shortNonce(nonce), key[:], associated)
 }
 
-// Unwrap decrypts wrapped, which must be WrappedBytes long, into key. If master, nonce, wrapped or
-// associated differs from the call to AppendWrapped, it zeroes key and returns false.
+// Unwrap decrypts a wrapped key, which must be WrappedBytes long, into key. If the master key,
+// nonce, ciphertext or associated data differs from the call to AppendWrapped, it zeroes key and
+// returns false.
 func Unwrap(key, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, wrapped, associated []byte) bool {
 	invariant.Assert(len(wrapped) == WrappedBytes, "a wrapped key of %d bytes", len(wrapped))
 	aead, erase := newWrapper(master, nonce)

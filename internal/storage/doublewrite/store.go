@@ -29,9 +29,8 @@ const (
 	hashOff  = 8  // u64, XXH3-64 of the rest of the header, the entries and the images
 	envOff   = 16 // 16 bytes, environment ID
 	txOff    = 32 // u64, the transaction whose state the flush writes
-	// prevOff holds a u64: the hash of the previous batch in the file, or 0 for the first. A stale
-	// batch that is left from an earlier use of the file is recognized because this hash does not
-	// match the batch before it.
+	// prevOff holds a u64: the hash of the previous batch in the file, or 0 for the first. A
+	// mismatch reveals a stale batch from an earlier use of the file.
 	prevOff     = 40
 	bytesOff    = 48 // u64, total size of the images
 	countOff    = 56 // u32, number of images
@@ -45,7 +44,7 @@ type Image struct {
 	Pages int   // length of the run; 1 for a single page
 	Off   int64 // offset of the copy in bytes
 
-	file int // during recovery: the index of the file that has the copy
+	file int // during recovery: the index of the file that holds the copy
 }
 
 // Options configures a Store. All fields except ReadOnly are required.
@@ -59,7 +58,7 @@ type Options struct {
 	NewerFormat func(found, readable uint32) error
 }
 
-// Store manages the two image files. A file is free once all the pages that it has images of are
+// Store manages the two image files. A file is free once the pages for all its images are
 // durable in the data file. Each flush rewinds and reuses the current file if that is free, or else
 // the other file if that is free. If neither is, the flush appends to the current file.
 type Store struct {

@@ -1,9 +1,9 @@
 // Package freespace tracks which pages of a data file are free, using a bitmap that is stored in
 // pages of the same file.
 //
-// The file is divided into spans, each of which is the range of pages that one bitmap page
-// describes. A cell is the bit of one page; it is set if the page is busy, that is, allocated. A
-// word is 64 cells, and a run is a range of adjacent pages, or of their cells.
+// The file is divided into spans: ranges of pages, each described by one bitmap page. A cell is the
+// bit of one page; it is set if the page is busy, that is, allocated. A word is 64 cells, and a run
+// is a range of adjacent pages, or of their cells.
 //
 // Start at Space.Alloc and Space.Free (space.go). The searches for runs of clear bits are in
 // finder.go (all runs, in ascending order), finder_back.go (all runs, in descending order) and

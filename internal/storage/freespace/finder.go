@@ -29,9 +29,9 @@ type Runs struct {
 // that reaches the end of Cells is not returned, because it might continue.
 func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 
-// next returns the next run of at least n cells. It considers only the runs that begin in a word
-// that starts before limitCell, but follows such a run to its end. It reads each word once, and a
-// second time if a returned run ends in that word.
+// next returns the next run of at least n cells. It considers only runs whose first word starts
+// before limitCell, but follows such a run to its end. It reads each word once, and a second time
+// if a returned run ends in that word.
 //
 // openStart is the first cell of the run that extends from the previous word into the current one,
 // or noRun.

@@ -16,9 +16,9 @@ type RunsBack struct {
 // is not returned, because it might continue.
 func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 
-// next returns the next run of at least n cells. It considers only the runs whose last cell is in a
-// word that ends after limitCell, but follows such a run to its start. It reads each word once, and
-// a second time if a returned run begins in that word.
+// next returns the next run of at least n cells. It considers only runs whose last word ends after
+// limitCell, but follows such a run to its start. It reads each word once, and a second time if a
+// returned run begins in that word.
 func (r *RunsBack) next(n, limitCell int) (Run, bool) {
 	openEnd := noRun // end (exclusive) of the run that extends into the next lower word
 	r.Pos = min(r.Pos, r.Cells.words()*wordBits)

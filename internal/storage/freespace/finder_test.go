@@ -101,10 +101,6 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 	}
 }
 
-// Each call of wantFit gives the number of cells, the preferred position, and the expected first
-// cell. The first two requests find exact fits in exampleWord. The third finds the five free cells
-// from 64 to 68, where the upward search starts. The fourth finds nothing above its position, and
-// on the way down passes several longer runs before it reaches the run of 8 cells at 47.
 func TestFit_ChoosesTightestNearbyRun(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	wantFit := func(n, near, want int) {
@@ -113,10 +109,10 @@ func TestFit_ChoosesTightestNearbyRun(t *testing.T) {
 			t.Errorf("Fit(%d near %d) = %d, %v; want %d", n, near, got, ok, want)
 		}
 	}
-	wantFit(1, 9, 12)
-	wantFit(2, 9, 27)
-	wantFit(4, 85, 64)
-	wantFit(7, 198, 47)
+	wantFit(1, 9, 12)   // exact fit in exampleWord
+	wantFit(2, 9, 27)   // exact fit in exampleWord
+	wantFit(4, 85, 64)  // cells 64 to 68, where the upward search starts
+	wantFit(7, 198, 47) // nothing above; passes longer runs on the way down to this run of 8
 	if got, ok := freespace.Fit(cells, 256, 60, 0); ok {
 		t.Errorf("Fit(60) = %d, want none", got)
 	}

@@ -65,8 +65,8 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	}
 }
 
-// tightestBelow is like tightestAbove, but searches downward, and measures distances from the cell
-// with the index origin.
+// tightestBelow is like tightestAbove, but searches downward, and measures distances from the
+// origin cell.
 func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
 	limitCell := 0
 	for {

@@ -12,9 +12,9 @@ import (
 // the word that contains near. It considers the runs of at least n cells above that cell in
 // ascending order and, only if there is none, the runs below it in descending order.
 //
-// A run wastes the cells that it has in excess of n. A run that wastes fewer cells replaces the
-// best run so far if its distance from the start of the search, in words, does not exceed the
-// number of cells that the best run wastes.
+// A run wastes its cells in excess of n. A run that wastes fewer cells replaces the best run so far
+// if its distance from the start of the search, in words, does not exceed the number of cells that
+// the best run wastes.
 func naiveFit(cells freespace.Cells, total, n, near int) (int, bool) {
 	type candidate struct{ start, waste, distance int }
 	from := min(near, total) / 64 * 64

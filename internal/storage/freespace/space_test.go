@@ -205,9 +205,6 @@ func TestAlloc_RejectsInvalidRunLengths(t *testing.T) {
 	}
 }
 
-// Each call of wantRejected gives a first page and a number of pages. The cases are pages before
-// the first span, bitmap pages, runs that include the free pages 50 and 51, invalid lengths, and
-// runs that reach past the end of the file.
 func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	s, _ := newSpace(t)
 	mustAlloc(t, s, freespace.RunPagesMax, 0)
@@ -222,16 +219,21 @@ func TestFree_RejectsUnallocatedPages(t *testing.T) {
 			t.Errorf("Free(%d, %d): %v, want *NotAllocatedError", no, n, err)
 		}
 	}
+	// Pages before the first span.
 	wantRejected(0, 1)
 	wantRejected(1, 1)
+	// Bitmap pages.
 	wantRejected(freespace.FirstPage, 1)
 	wantRejected(secondBitmap, 1)
 	wantRejected(secondBitmap-1, 2) // across a span boundary
 	wantRejected(50, 1)             // double free
+	// Runs that include a free page.
 	wantRejected(49, 2)
 	wantRejected(51, 2)
+	// Invalid lengths.
 	wantRejected(100, 0)
 	wantRejected(100, -1)
+	// Runs past the end of the file.
 	wantRejected(s.NextPage(), 1)
 	wantRejected(s.NextPage()-1, 2)
 	wantRejected(^page.No(0), 5)
@@ -394,7 +396,7 @@ func TestSpace_MatchesNaiveScan(t *testing.T) {
 					}
 				}
 				if len(pages.created) != bitmaps {
-					rt.Fatal("freeing made a bitmap page")
+					rt.Fatal("Free created a bitmap page")
 				}
 			},
 			"commit": func(*rapid.T) {

@@ -5,9 +5,9 @@ import "time"
 // BusyTime holds, for each Kind, the time that operations of that kind were running.
 type BusyTime [kindEnd]time.Duration
 
-// BusyTimeBetween returns how much of the interval between from and to was spent in each kind of
-// operation. The times of operations that overlap are added up. It includes operations that are
-// still running, but not events that have already left the ring buffer.
+// BusyTimeBetween returns how much of the given interval was spent in each kind of operation. The
+// times of operations that overlap are added up. It includes operations that are still running, but
+// not events that have already left the ring buffer.
 //
 // Events are ordered by the time at which they ended, so BusyTimeBetween reads the ring buffer in
 // batches from the newest event backward, until it reaches an event that ended before the interval.

@@ -125,7 +125,7 @@ func (d *decoder) decode(text []byte) (reason string) {
 func (d *decoder) decodeHead(text []byte) (reason string) {
 	var h headLine
 	if err := json.Unmarshal(text, &h); err != nil || h.Format != FormatName {
-		return fmt.Sprintf("the first line does not say %q", FormatName)
+		return fmt.Sprintf("the first line must name the format %q", FormatName)
 	}
 	if h.Version < 1 || h.Version > FormatVersion {
 		return fmt.Sprintf("version %d; this program reads up to %d", h.Version, FormatVersion)

@@ -103,7 +103,7 @@ func (l *bodyLine) toEvent() (e Event, reason string) {
 	case !ok:
 		return Event{}, "unknown type " + strconv.Quote(l.Type)
 	case *l.Sequence == 0:
-		return Event{}, "sequences begin with 1"
+		return Event{}, "the sequence number must be at least 1"
 	case l.Size < 0:
 		return Event{}, "the size is negative"
 	case !(nanoseconds >= 0 && nanoseconds <= float64(DurationMax)):

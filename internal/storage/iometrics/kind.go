@@ -5,8 +5,8 @@ import "fmt"
 // Kind identifies the purpose of an operation.
 type Kind uint8
 
-// The kinds of operations. Those made of a single file system call come first. Flush and Recovery
-// each consist of several such calls.
+// The kinds of operations. Single file system calls come first. Flush and Recovery each consist of
+// several such calls.
 const (
 	JournalWrite Kind = iota + 1 // writing a commit's record, which is durable when the write returns
 	JournalFill                  // preallocating a new journal file, or filling it with zeros

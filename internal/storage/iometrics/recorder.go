@@ -94,16 +94,16 @@ func (r *Recorder) Last() uint64 {
 	return r.ring.last
 }
 
-// Since appends to dst at most limit events whose sequence number is greater than the argument
-// after, oldest first. lost is the number of such events that had already been overwritten. The
-// result may include operations that end while Since is copying.
-func (r *Recorder) Since(after uint64, limit int, dst []Event) (events []Event, lost uint64) {
+// Since appends to dst at most limit events whose sequence number is greater than afterSeq, oldest
+// first. lost is the number of such events that had already been overwritten. The result may
+// include operations that end while Since is copying.
+func (r *Recorder) Since(afterSeq uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	for limit > 0 {
 		var batchLost uint64
 		lenBefore := len(dst)
-		dst, batchLost = r.copyBatch(after, min(limit, copyEventsMax), dst)
+		dst, batchLost = r.copyBatch(afterSeq, min(limit, copyEventsMax), dst)
 		lost += batchLost
-		after += batchLost + uint64(len(dst)-lenBefore)
+		afterSeq += batchLost + uint64(len(dst)-lenBefore)
 		limit -= len(dst) - lenBefore
 		if len(dst) == lenBefore {
 			break
@@ -113,13 +113,13 @@ func (r *Recorder) Since(after uint64, limit int, dst []Event) (events []Event, 
 }
 
 // copyBatch implements Since for one batch of events, which it copies while holding the lock.
-func (r *Recorder) copyBatch(after uint64, limit int, dst []Event) (events []Event, lost uint64) {
+func (r *Recorder) copyBatch(afterSeq uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	next := max(after+1, r.ring.oldest())
+	next := max(afterSeq+1, r.ring.oldest())
 	for ; limit > 0 && next <= r.ring.last; next++ {
 		dst = append(dst, r.ring.event(next))
 		limit--
 	}
-	return dst, max(after+1, r.ring.oldest()) - (after + 1)
+	return dst, max(afterSeq+1, r.ring.oldest()) - (afterSeq + 1)
 }

@@ -148,8 +148,8 @@ func (m *model) check(t *rapid.T) {
 	}
 }
 
-// A minute's statistics are kept for an hour, and are not confused with those of the minute an hour
-// later, which reuses the slot.
+// A minute's statistics are kept for an hour, and are not confused with the minute an hour later,
+// which reuses the slot.
 func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read})

@@ -70,8 +70,8 @@ func (l *slowList) add(e Event) {
 	l.count++
 }
 
-// since returns the events that were added after l.count had the value skip, oldest first, as far
-// as they have not been overwritten. If skip is 0, it returns the whole list.
+// since returns the events added since l.count had the given value, oldest first, omitting
+// overwritten ones. For 0, it returns the whole list.
 func (l *slowList) since(skip uint64) []Event {
 	if l.count > SlowMax {
 		skip = max(skip, l.count-SlowMax)

@@ -31,19 +31,19 @@ func AppendFree(dst []byte, page uint64, pages int) []byte {
 	return appendChange(dst, page, pages, Free)
 }
 
-// AppendPage appends a change that turns the contents of page from before into after. hash is the
-// hash of after, and before is nil for a new page.
-func AppendPage(dst []byte, page, hash uint64, before, after []byte) []byte {
+// AppendPage appends a change that turns the contents of page from oldData into newData. hash is
+// the hash of newData, and oldData is nil for a new page.
+func AppendPage(dst []byte, page, hash uint64, oldData, newData []byte) []byte {
 	kind := Diff
-	if before == nil {
+	if oldData == nil {
 		kind = New
 	}
-	dst = appendChange(dst, page, len(after)/PageBytes, kind)
+	dst = appendChange(dst, page, len(newData)/PageBytes, kind)
 	dst = binary.LittleEndian.AppendUint64(dst, hash)
-	if before == nil {
-		return AppendDiffFromZeros(dst, after)
+	if oldData == nil {
+		return AppendDiffFromZeros(dst, newData)
 	}
-	return AppendDiff(dst, before, after)
+	return AppendDiff(dst, oldData, newData)
 }
 
 // appendChange appends the two uvarints that start every change: the page number, and the number of

@@ -29,8 +29,8 @@ const compareBytes = 256
 // zeros is the base that new pages are compared with. It is never modified.
 var zeros [PageBytes]byte
 
-// AppendDiff appends the ranges that turn before into after. Both must have the same length, which
-// must be a multiple of 8.
+// AppendDiff appends the ranges that turn oldData into newData. Both must have the same length,
+// which must be a multiple of 8.
 //
 // Each range consists of its length (uvarint, never 0), its distance from the end of the previous
 // range (uvarint), and its bytes. A length of 0 terminates the list. Ranges resolve to absolute
@@ -38,35 +38,35 @@ var zeros [PageBytes]byte
 //
 // mutation.DiffMissesEnd is a deliberate bug for mutation testing, and is never active in a normal
 // build.
-func AppendDiff(dst, before, after []byte) []byte {
+func AppendDiff(dst, oldData, newData []byte) []byte {
 	// The if statement guards Assert, because an unconditional call would allocate for its two
 	// format arguments on every page.
-	if len(before) != len(after) || len(after)%8 != 0 {
-		invariant.Assert(false, "diff of %d bytes against %d", len(after), len(before))
+	if len(oldData) != len(newData) || len(newData)%8 != 0 {
+		invariant.Assert(false, "diff of %d bytes against %d", len(newData), len(oldData))
 	}
 	end := 0
 	for {
-		start := nextDifference(before, after, end)
-		if mutation.Is(mutation.DiffMissesEnd) && start >= len(after)-8 {
-			start = len(after)
+		start := nextDifference(oldData, newData, end)
+		if mutation.Is(mutation.DiffMissesEnd) && start >= len(newData)-8 {
+			start = len(newData)
 		}
-		if start == len(after) {
+		if start == len(newData) {
 			return append(dst, 0)
 		}
-		stop := differenceEnd(before, after, start)
-		dst = appendRange(dst, start-end, after[start:stop])
+		stop := differenceEnd(oldData, newData, start)
+		dst = appendRange(dst, start-end, newData[start:stop])
 		end = stop
 	}
 }
 
-// AppendDiffFromZeros appends the ranges that turn a page or run of zeros into after.
-func AppendDiffFromZeros(dst, after []byte) []byte {
-	if len(after) == PageBytes {
-		return AppendDiff(dst, zeros[:], after)
+// AppendDiffFromZeros appends the ranges that turn a page or run of zeros into newData.
+func AppendDiffFromZeros(dst, newData []byte) []byte {
+	if len(newData) == PageBytes {
+		return AppendDiff(dst, zeros[:], newData)
 	}
 	// Only an overflow run is longer than a page. It holds one large value, so it is not worth
 	// searching for gaps of zeros.
-	if content := bytes.TrimRight(after, "\x00"); len(content) > 0 {
+	if content := bytes.TrimRight(newData, "\x00"); len(content) > 0 {
 		dst = appendRange(dst, 0, content)
 	}
 	return append(dst, 0)

@@ -87,10 +87,7 @@ func TestAppendDiffFromZeros_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	wantApplies(t, ranges, make([]byte, len(run)), run)
 }
 
-// A range is a length, a distance and its bytes, and the destination has 16 bytes. The first three
-// inputs end before the length, the distance and the bytes. The next two extend past the
-// destination. The last two have the largest uint64 as their length and as their distance, which
-// must not overflow the bounds check.
+// A range is encoded as its length, its distance and its bytes.
 func TestApply_RejectsMalformedRanges(t *testing.T) {
 	wantRejected := func(src []byte) {
 		t.Helper()
@@ -100,12 +97,13 @@ func TestApply_RejectsMalformedRanges(t *testing.T) {
 			t.Errorf("got %v, want *DecodeError", err)
 		}
 	}
-	wantRejected(nil)
-	wantRejected([]byte{1})
-	wantRejected([]byte{1, 0})
-	wantRejected([]byte{1, 16, 'x', 0})
-	wantRejected([]byte{2, 15, 'x', 'x', 0})
-	wantRejected([]byte{1, 0, 'x'}) // no terminator
+	wantRejected(nil)                        // no length
+	wantRejected([]byte{1})                  // no distance
+	wantRejected([]byte{1, 0})               // no bytes
+	wantRejected([]byte{1, 16, 'x', 0})      // starts past the destination
+	wantRejected([]byte{2, 15, 'x', 'x', 0}) // ends past the destination
+	wantRejected([]byte{1, 0, 'x'})          // no terminator
+	// The largest uint64, as a length or a distance, must not overflow the bounds check.
 	wantRejected([]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 1})
 	wantRejected([]byte{1, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 'x'})
 }

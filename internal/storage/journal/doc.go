@@ -20,6 +20,6 @@
 // consecutive pages. The package leaves failure handling to the caller. Log.Append says after which
 // errors the log may still be used.
 //
-// The only lock is pool.mu, which is not held during file operations. The only goroutines are those
-// of Replay, which applies one record while it reads the next.
+// The only lock is pool.mu, which is not held during file operations. Only Replay starts
+// goroutines, to apply one record while it reads the next.
 package journal

@@ -30,7 +30,8 @@ type Follower struct {
 	fileNumbers []uint64 // numbers of the files up to end; loaded on first use
 }
 
-// Follow returns a Follower for the records between from and end. The caller must close it.
+// Follow returns a Follower for the records between the two given positions. The caller must close
+// it.
 func Follow(opts Options, from Start, end Position) *Follower {
 	return &Follower{opts: opts, current: from, end: end, window: fileWindow{mode: vfs.ReadOnce}}
 }

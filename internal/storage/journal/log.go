@@ -56,7 +56,7 @@ type AppendResult struct {
 	Bytes int // bytes written, including padding
 }
 
-// Create starts a log in a new file, whose number is above those of all existing files. prevHash is
+// Create starts a log in a new file, whose number is higher than any existing file's. prevHash is
 // the hash that the first record stores as its predecessor's.
 //
 // Existing journals remain until they are retired, and existing spares are reused. If the returned
@@ -135,7 +135,7 @@ func (l *Log) rotate(minBytes int64) error {
 	}
 	l.current, l.currentNumber, l.size, l.off = next.handle, next.Number, next.SizeBytes, 0
 	if err != nil {
-		return &WriteError{At: l.End(), Err: fmt.Errorf("close the journal before: %w", err)}
+		return &WriteError{At: l.End(), Err: fmt.Errorf("close previous journal: %w", err)}
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// pool owns the files of a log: those in use, the next file, and the spares.
+// pool owns the files of a log: the files in use, the next file, and the spares.
 //
 // The next file is created while commits still go to the current one. The goroutine that creates it
 // sets p.creating, and any other goroutine that needs the file waits on the condition p.changed.
@@ -236,7 +236,7 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 }
 
 // revertToSpare turns a file that already has its journal name, but cannot be used now, into a
-// spare. If the rename fails, the file is left to be retired; it holds no records.
+// spare. If the rename fails, the file is retired later; it holds no records.
 func (p *pool) revertToSpare(f fileInfo) {
 	if p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))) == nil {
 		p.putBack(&p.spares, f)

@@ -57,7 +57,7 @@ func (r *Rebuilder) Add(record []byte) error {
 }
 
 // checkFollows returns a *DecodeError unless h belongs to env and is the successor of the record
-// that ends at previous.
+// that ends at the given point.
 func checkFollows(h Header, env EnvID, previous Start) error {
 	switch {
 	case h.Env != env:

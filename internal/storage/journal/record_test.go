@@ -87,25 +87,21 @@ func TestChange_RoundTrips(t *testing.T) {
 	}
 }
 
-// In each input, the first number is the page, and the second is the number of pages shifted left
-// by two bits, plus the kind. Thus 4 is a Diff of one page, which must be followed by an 8-byte
-// hash and by ranges.
-//
-// In order, the inputs have: no page; no second number; zero pages (twice); an unknown kind; no
-// hash; a short hash; no ranges; a truncated uvarint as the first and as the second number; and a
-// range past the end of the page.
+// A change starts with the page number, followed by pageCount<<2 | kind. Thus 4 is a Diff of one
+// page, which needs an 8-byte hash and ranges.
 func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 	for _, src := range [][]byte{
-		nil,
-		{1},
-		{1, 0},
-		{1, 3},
-		{1, 7},
-		{1, 4},
-		{1, 4, 1, 2, 3},
-		{1, 4, 1, 2, 3, 4, 5, 6, 7, 8},
-		{0x80},
-		{1, 0x80},
+		nil,                            // no page number
+		{1},                            // no count and kind
+		{1, 0},                         // zero pages
+		{1, 3},                         // zero pages
+		{1, 7},                         // unknown kind
+		{1, 4},                         // no hash
+		{1, 4, 1, 2, 3},                // short hash
+		{1, 4, 1, 2, 3, 4, 5, 6, 7, 8}, // no ranges
+		{0x80},                         // truncated page number
+		{1, 0x80},                      // truncated count and kind
+		// A range past the end of the page.
 		{1, 4, 1, 2, 3, 4, 5, 6, 7, 8, 1, 0xFF, 0xFF, 3, 'x', 0},
 	} {
 		var decodeErr *journal.DecodeError

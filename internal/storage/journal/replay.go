@@ -32,8 +32,8 @@ type ReplayResult struct {
 	LastNumber uint64        // highest number of an existing journal file
 }
 
-// Replay calls apply for each valid record starting at from, in order, and returns where the log
-// ends.
+// Replay calls apply for each valid record after the given point, in order, and returns where the
+// log ends.
 //
 // A record is the successor of another if it has the next transaction ID and stores the other's
 // hash. The log ends when the last record has no successor, either directly after it or at the

@@ -73,7 +73,7 @@ func (k Kind) String() string {
 }
 
 // Init sets the page number and kind, and resets the flags, lower, upper, dead and overflow fields
-// to those of an empty page.
+// to their values for an empty page.
 //
 // It leaves the transaction, owner, MAC and nonce fields unchanged. The code that allocates and
 // seals pages sets the transaction, MAC and nonce, and the structure that uses the page may set the

@@ -246,8 +246,8 @@ func TestArena_IsSafeForConcurrentUse(t *testing.T) {
 	}
 }
 
-// BenchmarkTakeGive measures allocating and freeing one frame.
-func BenchmarkTakeGive(b *testing.B) {
+// BenchmarkAllocFree measures allocating and freeing one frame.
+func BenchmarkAllocFree(b *testing.B) {
 	a := secret.NewArena(secret.Options{})
 	b.ReportAllocs()
 	for b.Loop() {

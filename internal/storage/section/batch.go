@@ -30,7 +30,7 @@ type Batch struct {
 }
 
 // GetBatch is like Get for the rows b.IDs[:n]. It stores the rows that precede the first error in
-// b.Rows, and returns their number. It does not allocate.
+// b.Rows, and returns their count. It does not allocate.
 //
 // Rows that are adjacent in an index of a table are scattered over pages, so a scan spends most of
 // its time on cache misses. GetBatch performs each step for the whole batch before it starts the

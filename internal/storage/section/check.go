@@ -91,8 +91,8 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 }
 
 // checkSection checks the data pages of the section with header h. It also checks that the header
-// records no level for the pages that have not been created, and that the section has rows or the
-// active page, since it should otherwise have been freed.
+// records no level for the pages that have not been created, and that the section contains rows or
+// the active page, since it should otherwise have been freed.
 func (c *checker) checkSection(h headerPage, no page.No) {
 	c.markReached(no, h.pageCount())
 	c.found.Sections++
@@ -223,7 +223,7 @@ func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.N
 	return h.link(nextInListOff)
 }
 
-// checkUnlistedAndCounts checks that the sections that are in no free list are full. If no problem
+// checkUnlistedAndCounts checks that every section outside the free lists is full. If no problem
 // has been found at all, it also compares c.found with the stored State.
 func (c *checker) checkUnlistedAndCounts() {
 	if c.stopped {

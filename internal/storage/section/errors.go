@@ -23,7 +23,7 @@ type RowSizeError struct{ Bytes int }
 func (e *RowSizeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *RowSizeError) Error() string {
-	return fmt.Sprintf("row of %d bytes: at most %d", e.Bytes, RowBytesMax)
+	return fmt.Sprintf("row of %d bytes exceeds the limit of %d", e.Bytes, RowBytesMax)
 }
 
 // CorruptError reports a malformed page in a section, or a State that does not match its pages.

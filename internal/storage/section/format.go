@@ -54,8 +54,8 @@ const (
 
 // Free space levels of a data page. A cell is guaranteed to fit in a page if, together with its
 // slot, it needs no more than the levelBytes of the page's level. There are only a few levels, so
-// that section headers rarely change. For the same reason, the header does not follow the free
-// space of the active page, and records it as levelFull.
+// that section headers rarely change. For the same reason, the header does not track the free space
+// of the active page, and records it as levelFull.
 const (
 	levelFull    = iota // less than 1 KiB
 	level1KiB           // at least 1 KiB

@@ -23,11 +23,11 @@ type Pages interface {
 	// Alloc returns a new, writable overflow run of the given number of pages. It is zeroed except
 	// for the transaction field of the header.
 	Alloc(pages int) (page.No, []byte, error)
-	// AllocRun reserves the numbers of the given number of consecutive pages. Their contents are
+	// AllocRun reserves a range of consecutive page numbers of the given length. Their contents are
 	// undefined.
 	AllocRun(pages int) (first page.No, err error)
-	// Create returns the writable bytes of a page that AllocRun reserved and that has not been
-	// created yet. They are zeroed except for the transaction field of the header.
+	// Create returns the writable bytes of a page reserved by AllocRun and not yet created. They
+	// are zeroed except for the transaction field of the header.
 	Create(no page.No) ([]byte, error)
 	// Copy returns the writable bytes of page no, or of the whole overflow run that starts there.
 	// The first call in a transaction makes a copy, and later calls return the same bytes. The page

@@ -337,8 +337,6 @@ section 3 pages 8 made 1 list 3
 	}
 }
 
-// After two inputs that are too short, the invalid states have a section but no active page, a
-// first section but a count of zero sections, and rows but no section.
 func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	good := section.State{
 		First: 3, Active: 4, FreeLists: [3]page.No{5, 6, 7},
@@ -357,9 +355,9 @@ func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	}
 	wantCorrupt(nil)
 	wantCorrupt(encoded[:section.StateBytes-1])
-	wantCorrupt(section.AppendState(nil, section.State{First: 3, Sections: 1}))
-	wantCorrupt(section.AppendState(nil, section.State{First: 3, Active: 4}))
-	wantCorrupt(section.AppendState(nil, section.State{Rows: 1}))
+	wantCorrupt(section.AppendState(nil, section.State{First: 3, Sections: 1})) // no active page
+	wantCorrupt(section.AppendState(nil, section.State{First: 3, Active: 4}))   // section count of zero
+	wantCorrupt(section.AppendState(nil, section.State{Rows: 1}))               // rows without a section
 }
 
 // TestCheck_DetectsCorruptMetadata changes, one at a time, each byte that describes the location of
@@ -419,9 +417,9 @@ func metadataOffsets(p []byte) []int {
 	return offs
 }
 
-// FuzzPages writes the bytes of the argument damage into one of the pages, at offset off, and
-// checks that no operation panics afterwards. The seeds corrupt a slot, the fields lower and upper
-// of a data page, and a section header.
+// FuzzPages writes the fuzzed bytes into one of the pages, at offset off, and checks that no
+// operation panics afterwards. The seeds corrupt a slot, the fields lower and upper of a data page,
+// and a section header.
 func FuzzPages(f *testing.F) {
 	f.Add(uint16(70), []byte{0xFF, 0xFF}, uint8(1))
 	f.Add(uint16(10), []byte{0, 0, 0, 0}, uint8(1))

@@ -260,7 +260,7 @@ func randomKey[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, f
 // requireFound returns err, or a new error if err is nil and the entry was not found.
 func requireFound(found bool, err error) error {
 	if err == nil && !found {
-		return fmt.Errorf("an entry that must be there was not found")
+		return fmt.Errorf("expected entry not found")
 	}
 	return err
 }

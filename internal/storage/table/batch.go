@@ -6,8 +6,8 @@ import "github.com/rookerydb/rookery/internal/storage/section"
 // section.View.BatchSize. Scans start small because many of them end after a few rows.
 const batchMin = 4
 
-// yieldRows yields the rows whose IDs come from the function fill, in order, and stops at the first
-// error. fill stores the next row IDs in ids and returns their number, which is less than len(ids)
+// yieldRows yields the rows whose IDs come from the fill callback, in order, and stops at the first
+// error. fill stores the next row IDs in ids and returns their count, which is less than len(ids)
 // only at the end or on an error. Rows are fetched in batches; see section.View.GetBatch.
 func (t *Table) yieldRows(rows section.View, yield func(Row, error) bool, fill func(ids []section.RowID) (n int, err error)) {
 	batch := t.batchPool.Get().(*section.Batch)

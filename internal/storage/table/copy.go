@@ -245,7 +245,7 @@ func (ic *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
 		return 0, err
 	}
 	if !ok {
-		return 0, ic.indexError(ic.key, "points to a row that the leading index does not have")
+		return 0, ic.indexError(ic.key, "points to a row missing from the leading index")
 	}
 	return ic.table.decodeRowID(ic.leading, ic.key, value)
 }

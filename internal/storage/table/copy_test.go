@@ -194,5 +194,5 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 	})
 }
 
-// strayPerson returns a person whose keys no row of a churnTable in these tests has.
+// strayPerson returns a person whose keys occur in no churnTable of these tests.
 func strayPerson() person { return person{key: "k", number: 1000, town: "zz", name: "n", body: "b"} }

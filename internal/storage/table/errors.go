@@ -12,7 +12,7 @@ func corruptRow(table string, rowID uint64, reason string) error {
 }
 
 // CorruptIndexError reports an index that is inconsistent with the rows. Check yields it, and so
-// does a read that follows an index entry that points to no row.
+// does a read that follows a dangling index entry.
 type CorruptIndexError struct {
 	Table, Index string
 	Key          []byte // key of the index entry

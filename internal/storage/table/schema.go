@@ -57,8 +57,8 @@ type index struct {
 	uniqueImplied bool
 }
 
-// impliesUnique reports whether the key of def contains all fields of a unique index that t already
-// has.
+// impliesUnique reports whether the key of def contains all fields of an existing unique index of
+// t.
 func (t *Table) impliesUnique(def Index) bool {
 	for _, ix := range append([]index{t.primary}, t.indexes...) {
 		if !ix.allowsDuplicates() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(def.Fields, f) }) {
@@ -86,7 +86,7 @@ func newIndex(s Schema, def Index) index {
 	where := fmt.Sprintf("table %q, index %q", s.Name, def.Name)
 	invariant.Assert(def.Name != "", "%s: an index needs a name", where)
 	invariant.Assert(len(def.Fields) > 0, "%s: an index needs fields", where)
-	invariant.Assert(!def.Uint64 || len(def.Fields) == 1, "%s: a Uint64 index has one field", where)
+	invariant.Assert(!def.Uint64 || len(def.Fields) == 1, "%s: a Uint64 index must have exactly one field", where)
 	for _, f := range def.Fields {
 		invariant.Assert(f >= 0 && f < s.Fields, "%s: no field %d", where, f)
 	}

@@ -292,9 +292,6 @@ func TestPut_MovesRowsThatGrow(t *testing.T) {
 	fixture.MustView(t, func(tx storage.Tx) { fixture.wantMatchesModel(t, tx) })
 }
 
-// The first three cases exceed KeyBytesMax by one byte: in the primary index; in the non-unique
-// index byTown, which appends 8 bytes of row ID to the town; and in byName, whose key starts with
-// the 2 bytes of the town. The other two repeat Ann's number and her name.
 func TestPut_RejectsBeforeWriting(t *testing.T) {
 	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer fixture.MustClose(t)
@@ -311,9 +308,12 @@ func TestPut_RejectsBeforeWriting(t *testing.T) {
 		})
 	}
 	long := func(n int) string { return strings.Repeat("k", n) }
+	// Each key exceeds KeyBytesMax by one byte: byTown appends an 8-byte row ID to the town, and
+	// byName prepends the 2-byte town to the name.
 	wantRejected(person{key: long(table.KeyBytesMax + 1), number: 2, town: "aa", name: "Bob"}, fault.TooLarge)
 	wantRejected(person{key: "bob", number: 2, town: long(table.KeyBytesMax - 7), name: "B"}, fault.TooLarge)
 	wantRejected(person{key: "bob", number: 2, town: "aa", name: long(table.KeyBytesMax - 1)}, fault.TooLarge)
+	// Duplicates of Ann's number and name.
 	wantRejected(person{key: "bob", number: 1, town: "aa", name: "Bob"}, fault.Conflict)
 	wantRejected(person{key: "bob", number: 2, town: "aa", name: "Ann"}, fault.Conflict)
 	// Keys exactly at the limits are accepted.
@@ -348,7 +348,7 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 }
 
 // Check detects corruption that is injected by writing to the table's structures directly, or
-// through another table with the same names but another row kind than the 77 of newPeople.
+// through another table with the same names but a different row kind (newPeople uses 77).
 //
 // The local function tree replaces the first entry of the named tree with the result of change, or
 // deletes that entry if the new key is nil.
@@ -447,7 +447,7 @@ func TestCheck_DetectsInjectedCorruption(t *testing.T) {
 	})
 }
 
-// Put skips the uniqueness check of an index whose fields include those of an earlier unique index.
+// Put skips the uniqueness check of an index that includes all fields of an earlier unique index.
 // Two indexes with the same fields must not each rely on the other.
 func TestPut_RejectsDuplicatesWhenUniquenessIsImplied(t *testing.T) {
 	wantDuplicate := func(first, second table.Index) {

@@ -15,9 +15,8 @@ import (
 //
 // A row is therefore valid only until the next one is requested, and the caller must not hold on to
 // anything else from tx. A row that exists unchanged during the whole walk is yielded exactly once.
-// A row that is inserted, modified or deleted meanwhile is seen in the state that it has when the
-// walk reaches it: it may be yielded twice if its key in this index increases, and not at all if
-// the key decreases.
+// A row that is inserted, modified or deleted meanwhile is seen as it is when the walk reaches it:
+// it may be yielded twice if its key in this index increases, and not at all if the key decreases.
 //
 // Walk panics if the index is not unique: it resumes from a key after each renewal, and could not
 // resume between two rows with the same key. The sequence stops at the first error, which is a

@@ -11,13 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// audit lists the target to check that it still has the log files and backups that were uploaded,
+// audit lists the target to check that it still contains the uploaded log files and backups,
 // and records a gap if some are missing. It is unrelated to the server's audit log.
 //
-// Files that are missing in the middle of the log show as a gap in the listing. Files that are
-// missing at its end show only because the listed log stops before s.auditedTx, up to which the log
-// had been shipped at the previous audit. In that case nothing that has been shipped so far is
-// trusted, and the log is restorable again only after a new snapshot.
+// Files missing from the middle of the log show as a gap in the listing. Files missing from its end
+// show only because the listed log stops before s.auditedTx, up to which the log had been shipped
+// at the previous audit. In that case nothing shipped so far is trusted, and the log
+// is restorable again only after a new snapshot.
 //
 // After a slow listing, audit postpones the next audit by setting s.lastAudit to a time in the
 // future; see auditPauseFactor.

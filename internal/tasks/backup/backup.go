@@ -122,8 +122,8 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 }
 
 // listTargets lists the targets, and returns the timeline to write to. That is the current
-// timeline, unless a target has commits in it that are not in the database's history. In that case
-// the database was rolled back, and listTargets starts a new timeline.
+// timeline, unless a target's copy of it contains commits outside the database's history. In that
+// case the database was rolled back, and listTargets starts a new timeline.
 func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *archive.Timeline {
 	timeline := r.currentTimeline()
 	var diverged atomic.Bool
@@ -199,7 +199,7 @@ func (r *backupRun) newSummary(m *archive.Manifest, method Method) Summary {
 	return s
 }
 
-// isUnchanged reports whether the parent backup of up already contains the last commit and the
+// isUnchanged reports whether the upload's parent backup already contains the last commit and the
 // current cluster data.
 func (r *backupRun) isUnchanged(up *targetUpload) bool {
 	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.parentHasCurrentClusterData(up)
@@ -216,7 +216,7 @@ func groupUploads(uploads []*targetUpload) (groups [][]*targetUpload) {
 		if up.result.Method != MethodFull && up.result.Method != MethodIncremental {
 			continue
 		}
-		// The key has the parent's whole manifest and not just its ID. A backup that was
+		// The key includes the parent's whole manifest and not just its ID. A backup that was
 		// interrupted is resumed from a different point in each target, so parents with the same ID
 		// can have different contents.
 		var parent *archive.Manifest
@@ -268,8 +268,8 @@ func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
 	up.result.SentBytes += bytes
 }
 
-// recordCompleted records a backup whose manifest has been stored in the target of up. The backup
-// becomes the target's base backup, unless a new timeline has begun in the meantime. mark
+// recordCompleted records a backup whose manifest has been stored in the upload's target. The
+// backup becomes the target's base backup, unless a new timeline has begun in the meantime. mark
 // summarizes the backup's cluster data, so that later changes can be detected; it is nil if the
 // backup has no cluster data.
 func (r *backupRun) recordCompleted(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {

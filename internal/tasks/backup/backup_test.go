@@ -61,8 +61,6 @@ func TestBackup_RestoresEachBackupOfAChain(t *testing.T) {
 	})
 }
 
-// Before each of the first two backups, the test calls backuptest.IndexDigest only because it waits
-// until the indexes are up to date.
 func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 2, 1, func(f *fixture) {
@@ -70,7 +68,7 @@ func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 		backuptest.AddIndexes(f.t, f.db)
 		for _, method := range []Method{MethodFull, MethodIncremental} {
 			f.change(30)
-			backuptest.IndexDigest(f.t, f.db)
+			backuptest.IndexDigest(f.t, f.db) // waits until the indexes are up to date
 			f.backUp(false, method)
 		}
 		p, err := plan.Find(f.catalog(f.targets[0]), plan.Request{})
@@ -291,20 +289,18 @@ func TestBackup_OneTimeBackupLeavesNoStateOrHolds(t *testing.T) {
 	})
 }
 
-// After each disruption, a request for an incremental backup must result in a full one. The state
-// file is damaged by a change that keeps its JSON valid, so that only its checksum reveals it.
-//
-// For the case of the object lock: a chain is locked for LockFor+FullEvery+lockSlack, here 27
-// hours. It accepts an incremental backup only while at least LockFor (24 hours) of that lock
-// remain, that is, for 3 hours.
+// After each disruption, a request for an incremental backup must result in a full one.
 func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 	skipIfShort(t)
 	for name, disrupt := range map[string]func(f *fixture){
 		"a part is missing":   func(f *fixture) { f.targets[0].SetFile(newestFile(f.targets[0], ".part"), nil) },
 		"the key was changed": func(f *fixture) { f.config.Key = testKey() },
 		"the state file is damaged": func(f *fixture) {
+			// The JSON stays valid, so only the checksum reveals the damage.
 			f.disk.Corrupt(f.runner.statePath(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
 		},
+		// The chain is locked for LockFor+FullEvery+lockSlack (27 hours), and accepts incremental
+		// backups only while at least LockFor (24 hours) remains.
 		"the object lock expires too soon": func(f *fixture) { f.wait(3*time.Hour + time.Second) },
 		"the database was compacted": func(f *fixture) {
 			_, err := database.Compact(f.t.Context(), f.databaseOptions(f.disk), nil)
@@ -400,7 +396,7 @@ func TestBackup_LeavesNoClearText(t *testing.T) {
 			if b := f.catalog(f.targets[0]).Backups[0]; kind == archive.Snapshot {
 				var key [archive.KeyBytes]byte
 				if must(f.t, testKey().Unwrap(&key, b.DatabaseKey)); key != [archive.KeyBytes]byte{1, 2, 3} {
-					f.t.Error("the snapshot does not have the database's key")
+					f.t.Error("the snapshot does not contain the database's key")
 				}
 			}
 		})

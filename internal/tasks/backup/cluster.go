@@ -81,7 +81,7 @@ func (r *Runner) recordChanges() *values.Recorder {
 	})
 }
 
-// parentHasCurrentClusterData reports whether the parent backup of up is known to contain the
+// parentHasCurrentClusterData reports whether the upload's parent backup is known to contain the
 // current cluster data. That can be known only for a base backup that this Runner wrote.
 func (r *Runner) parentHasCurrentClusterData(up *targetUpload) bool {
 	if r.opts.Cluster == nil {
@@ -145,7 +145,7 @@ func (c *clusterCapture) close() {
 }
 
 // clusterLog tracks the files of cluster data that are shipped along with the continuous log to one
-// target: a full file with all the data, followed by deltas, each of which has the changes since
+// target: a full file with all the data, followed by deltas, each with the changes since
 // the previous file.
 type clusterLog struct {
 	index uint64 // Raft log index of the cluster state in the last stored file
@@ -154,7 +154,7 @@ type clusterLog struct {
 	mark *clusterdata.Mark
 	// pending is the file that is packed but not stored yet, or nil.
 	pending   *packedClusterFile
-	coveredTx storage.TxID // the stored files have the values of all cluster-wide transactions up to this commit
+	coveredTx storage.TxID // the stored files hold the values of all cluster-wide transactions up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
 	fullAt     time.Time

@@ -31,8 +31,8 @@ type destination struct {
 	shipper     *shipper
 }
 
-// baseBackup is the backup in a target on which the next incremental backup and the log build: the
-// newest backup of the current timeline, provided that its chain is intact.
+// baseBackup is the base for a target's log and next incremental backup: the newest backup of the
+// current timeline, provided that its chain is intact.
 type baseBackup struct {
 	id           archive.ID
 	name, folder string

@@ -14,11 +14,11 @@
 //     its documents. The last file of either is the manifest, which lists the other files. A
 //     one-time backup belongs to no stored task, and builds on nothing.
 //   - A snapshot stores its pages in files called parts. It copies in rounds, each of which takes
-//     the pages that changed during the previous one. A draft records how far an unfinished
-//     snapshot has come, so that it can be resumed.
+//     the pages that changed during the previous one. A draft records the progress of an unfinished
+//     snapshot, so that it can be resumed.
 //   - A targetUpload is one target's share of a whole backup, not the transfer of one file.
 //     Variables named up and uploads have this type. A spool buffers a file until it is uploaded.
-//   - Cluster data is what the cluster stores for the database: its record, compare-exchange values
+//   - Cluster data is the database's part of the cluster state: its record, compare-exchange values
 //     and identities.
 //   - A chain is a full backup and the incremental backups that build on it. A timeline is one
 //     unbroken history of the database's commits; a new one begins with a full backup.

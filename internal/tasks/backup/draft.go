@@ -92,7 +92,7 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 }
 
 // isListedIn reports whether c lists all files of the draft with their expected sizes. The draft
-// has no manifest in the target yet, so the catalog has its files under Unclaimed.
+// has no manifest in the target yet, so the catalog lists its files under Unclaimed.
 func (d *draft) isListedIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
 	for _, group := range c.Unclaimed {

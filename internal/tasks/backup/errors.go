@@ -41,9 +41,8 @@ var (
 	errAllTargetsFailed = errors.New("all targets have failed")
 )
 
-// isBadUpload reports whether err means that the target has a file with the name of the one being
-// uploaded, but with different bytes. Files are never overwritten, so that name cannot be used
-// again.
+// isBadUpload reports whether err means that the target holds different bytes under the uploaded
+// file's name. Files are never overwritten, so that name cannot be used again.
 func isBadUpload(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing

@@ -181,7 +181,7 @@ func (fi *faultInjector) wantReportedPoints(s Status) {
 }
 
 // isSuperseded reports whether retention is enabled and the target has a later backup than the one
-// whose manifest is named file. In that case retention may have deleted that backup.
+// with the given manifest file. In that case retention may have deleted that backup.
 func (fi *faultInjector) isSuperseded(target *targettest.Memory, file string) bool {
 	all := fi.catalog(target).Backups
 	return fi.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file

@@ -287,10 +287,10 @@ func (f *fixture) wantClusterData(target *targettest.Memory) {
 	}
 }
 
-// uploadedNames returns the names of the files that were uploaded to target, starting with the call
-// whose index is from.
-func uploadedNames(target *targettest.Memory, from int) (names []string) {
-	for _, c := range target.Calls()[from:] {
+// uploadedNames returns the names of the files uploaded to target, starting at index firstCall of
+// its calls.
+func uploadedNames(target *targettest.Memory, firstCall int) (names []string) {
+	for _, c := range target.Calls()[firstCall:] {
 		if c.Verb == targettest.Put {
 			names = append(names, c.Name)
 		}

@@ -68,7 +68,7 @@ var defaultTuning = tuning{partPages, logFileBytes, tailBytesMax, replayBytesMax
 
 // Targets that are slow or hang.
 const (
-	// lagMax is how long the targets that have received a file wait for one that has not. The slow
+	// lagMax is how long the other targets wait for a slow one to receive a file. The slow
 	// target gets the remaining files in a second pass.
 	lagMax = 15 * time.Second
 	// stallMax is how long a call to a target may go without transferring a byte. It is longer than

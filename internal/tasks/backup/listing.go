@@ -98,8 +98,8 @@ func (d *destination) invalidateBase() {
 	d.setBase(nil)
 }
 
-// analyze derives the timeline's newest backup, chain and log range from the catalog. damaged holds
-// the names of the files that are known to be damaged, and must be sorted.
+// analyze derives the timeline's newest backup, chain and log range from the catalog. It takes the
+// sorted names of the files known to be damaged.
 func (l *targetListing) analyze(damaged []string) {
 	l.newest, l.chain, l.log = nil, nil, logRange{}
 	byID := map[archive.ID]*archive.Backup{}

@@ -146,7 +146,7 @@ func (r *Runner) backupsBeingRestored() (ids []archive.ID) {
 }
 
 // markDamage adds damage that was found by reading files to a catalog, so that retention does not
-// keep a damaged chain in place of an intact one. damaged must be sorted.
+// keep a damaged chain in place of an intact one. The names of the damaged files must be sorted.
 func markDamage(c *archive.Catalog, damaged []string) {
 	if len(damaged) == 0 {
 		return

@@ -124,7 +124,7 @@ func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep f
 	return errors.Join(releaseLogHolds(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
 }
 
-// releaseLogHolds releases the holds on env's journals for whose names unwanted returns true.
+// releaseLogHolds releases the holds on env's journals whose names satisfy the predicate.
 func releaseLogHolds(env *storage.Env, unwanted func(hold string) bool) (err error) {
 	for _, hold := range env.LogHolds() {
 		if unwanted(hold) {
@@ -198,8 +198,8 @@ func (r *Runner) keepUntil(now time.Time) time.Time {
 	return now.Add(r.config.FullEvery + lockSlack + r.config.LockFor).UTC().Truncate(time.Second)
 }
 
-// lockSuffices reports whether an object lock that ends at until protects a restore point taken now
-// for at least LockFor.
+// lockSuffices reports whether an object lock that ends at the given time protects a restore point
+// taken now for at least LockFor.
 func (r *Runner) lockSuffices(until time.Time) bool {
 	return r.config.LockFor == 0 || !until.Before(r.opts.Now().Add(r.config.LockFor))
 }

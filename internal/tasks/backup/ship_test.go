@@ -43,7 +43,8 @@ func (f *fixture) wantProtected() {
 	f.wantNewest()
 }
 
-// wantBackupCount checks that the target with the given index has want backups, of any task.
+// wantBackupCount checks that the target with the given index holds the expected number of backups,
+// of any task.
 func (f *fixture) wantBackupCount(targetIndex, want int) {
 	f.t.Helper()
 	if got := len(f.catalog(f.targets[targetIndex]).Backups); got != want {
@@ -370,8 +371,8 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 	})
 }
 
-// If the node is lost between two uploads, the target must not have the documents of a cluster-wide
-// transaction without its compare-exchange values.
+// If the node is lost between two uploads, the target must not contain the documents of a
+// cluster-wide transaction without its compare-exchange values.
 func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
 	withFixture(t, 1, 1, func(f *fixture) {
 		f.cluster = backuptest.Cluster(f.t, dbName)

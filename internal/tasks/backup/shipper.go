@@ -61,7 +61,7 @@ type shipper struct {
 	timeline *archive.Timeline
 	// the hold on the journals that are not shipped yet; nil until the target has been listed
 	hold            *storage.LogHold
-	contiguousAfter storage.TxID // the target has every commit in (contiguousAfter, position]
+	contiguousAfter storage.TxID // the target holds every commit in (contiguousAfter, position]
 	// position is the commit after which shipping continues: the last one that was shipped or given
 	// up as part of a gap.
 	position          storage.LogPoint
@@ -260,8 +260,9 @@ func (s *shipper) ensureConnected(ctx context.Context) (*storage.LogHold, error)
 
 // connect finds the end of the target's log, and takes a hold on the database's journals from
 // there. If those journals are gone, it continues from the end of the base backup if that is
-// possible and not earlier, and otherwise from the last commit. If the target has commits that are
-// not in the database's history, connect sets diverged and leaves the shipper unconnected.
+// possible and not earlier, and otherwise from the last commit. If the target contains commits
+// outside the database's history, connect reports the divergence and leaves the shipper
+// unconnected.
 func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
 	r := s.runner
 	listing, err := r.listTarget(ctx, s.dest, timeline)
@@ -275,8 +276,8 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if err != nil {
 		return false, err
 	}
-	// Ignore it if the target has stored the timeline file with wrong bytes: the log can be
-	// restored without that file, and a damaged file cannot be replaced.
+	// Ignore a timeline file that the target has corrupted: the log can be restored without that
+	// file, and a damaged file cannot be replaced.
 	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
@@ -300,10 +301,10 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	return false, nil
 }
 
-// holdFirstAvailable holds the journals from the first of points that is still available and not
-// before minTx, or else from the last commit. If the journals after the last commit are gone before
-// it can hold them, it tries once more with the newest commit. It returns the hold and the point at
-// which it begins.
+// holdFirstAvailable holds the journals from the first of the given points that is still available
+// and not before minTx, or else from the last commit. If the journals after the last commit are
+// gone before it can hold them, it tries once more with the newest commit. It returns the hold and
+// the point at which it begins.
 func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		point := s.runner.env.LastCommit()
@@ -463,7 +464,7 @@ func (s *shipper) sendPendingLogFile(ctx context.Context, hold *storage.LogHold)
 	if pending == nil {
 		return nil
 	}
-	// Cluster data goes first, so that the target never has the documents of a cluster-wide
+	// Cluster data goes first, so that the target never contains the documents of a cluster-wide
 	// transaction without its compare-exchange values. The opposite is harmless, because a restore
 	// ignores values that are newer than the commit that it restores.
 	if s.cluster.coveredTx < pending.Last {

@@ -127,7 +127,7 @@ func (s *snapshot) write(ctx context.Context) error {
 	return nil
 }
 
-// copyIndexes copies the indexes that the draft does not have yet. The first storage environment of
+// copyIndexes copies the indexes that are not in the draft yet. The first storage environment of
 // the database contains the documents, and each of the others is an index. copyIndexes drops from a
 // resumed draft the copies of indexes that have since been deleted or rebuilt. It skips an index
 // that cannot be read, which a restore then rebuilds.

@@ -63,7 +63,7 @@ type TargetResult struct {
 	// the first reportedNamesMax deletions that the target refused, each with its reason
 	Refused      []string `json:",omitempty"`
 	RefusedCount int      // number of files that remain because of refused deletions
-	// RetentionNotes explain why files were kept that the retention rule might have deleted.
+	// RetentionNotes explain why retention kept files that its rule might have deleted.
 	RetentionNotes []string `json:",omitempty"`
 	RetentionError string   `json:",omitempty"` // why retention failed; this does not fail the backup
 }

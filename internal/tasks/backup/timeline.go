@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// reasonRolledBack is the reason for a new timeline when a target has commits that are not in the
+// reasonRolledBack is the reason for a new timeline when a target contains commits outside the
 // database's history.
 const reasonRolledBack = "the database went back to an earlier state"
 

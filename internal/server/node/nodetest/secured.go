@@ -141,21 +141,21 @@ func (l *Log) Write(line []byte) (int, error) {
 	return l.text.Write(line)
 }
 
-// Await waits until the log contains part, and returns the whole log. With an empty part, it
+// Await waits until the log contains substr, and returns the whole log. With an empty substr, it
 // returns the current log at once.
-func (l *Log) Await(tb testing.TB, part string) string {
+func (l *Log) Await(tb testing.TB, substr string) string {
 	tb.Helper()
 	for timeout := time.After(time.Minute); ; {
 		l.mu.Lock()
 		text, changed := l.text.String(), l.changed
 		l.mu.Unlock()
-		if strings.Contains(text, part) {
+		if strings.Contains(text, substr) {
 			return text
 		}
 		select {
 		case <-changed:
 		case <-timeout:
-			tb.Fatalf("timed out waiting for %q in the log:\n%s", part, text)
+			tb.Fatalf("timed out waiting for %q in the log:\n%s", substr, text)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // safe for concurrent use.
 type Sealer interface {
 	Seal(dst, plain, associated []byte) ([]byte, error)
-	// Unseal returns an error if sealed or associated has changed.
+	// Unseal returns an error if the sealed or associated data has changed.
 	Unseal(dst, sealed, associated []byte) ([]byte, error)
 }
 

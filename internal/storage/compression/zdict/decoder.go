@@ -76,7 +76,7 @@ func (d *Decoder) newState() (*decoderState, error) {
 // ID returns the dictionary's ID, or 0 for none.
 func (d *Decoder) ID() uint32 { return d.id }
 
-// Append decodes stored, the stored form of a value, and appends the value to dst. It accepts plain
+// Append decodes the stored form of a value, and appends the value to dst. It accepts plain
 // values, the output of EncodeFast, and values that were compressed with this decoder's dictionary.
 // Append allocates at most a few bytes more than the header's RawBytes.
 //

@@ -26,7 +26,7 @@ func EncodeFast(dst, value []byte) []byte {
 	return dst[:start+1+len(block)]
 }
 
-// DecodeFast decodes stored, the stored form of a value, and appends the value to dst. It accepts
+// DecodeFast decodes the stored form of a value, and appends the value to dst. It accepts
 // plain values and the output of EncodeFast, which need no Decoder. On error it returns dst
 // unchanged, with a *CorruptError, or an *UnknownDictionaryError if the value was compressed with
 // zstd.

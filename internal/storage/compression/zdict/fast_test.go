@@ -32,8 +32,6 @@ func TestEncodeFast_RoundTripsRandomValues(t *testing.T) {
 	})
 }
 
-// 0xC2 is the kind byte of a value from EncodeFast. The malformed values have no length, a length
-// of zero, a length above RawBytesMax, and a truncated block.
 func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
 	d := trainDictionary(t, 7)
 	got, err := zdict.DecodeFast([]byte("before"), newEncoder(t, &d).Append(nil, compressiontest.NewOrders(2).Next()))
@@ -41,7 +39,13 @@ func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
 	if !errors.As(err, &unknown) || unknown.ID != 7 || string(got) != "before" {
 		t.Errorf("DecodeFast = %q, %v, want dst unchanged and *UnknownDictionaryError", got, err)
 	}
-	for _, bad := range [][]byte{{0xC2}, {0xC2, 0}, {0xC2, 0xFF, 0xFF, 0xFF, 0x7F, 1}, {0xC2, 100, 1}} {
+	// 0xC2 is the kind byte of a value from EncodeFast.
+	for _, bad := range [][]byte{
+		{0xC2},                            // no length
+		{0xC2, 0},                         // zero length
+		{0xC2, 0xFF, 0xFF, 0xFF, 0x7F, 1}, // length above RawBytesMax
+		{0xC2, 100, 1},                    // truncated block
+	} {
 		if got, err := zdict.DecodeFast(nil, bad); err == nil || got != nil {
 			t.Errorf("DecodeFast(% x) = %d bytes, %v, want an error", bad, len(got), err)
 		}

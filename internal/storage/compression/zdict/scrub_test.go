@@ -66,11 +66,11 @@ func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 				foundBeforeScrub++
 			}
 			if found := findInMemory(wiping, marker); found != "" {
-				t.Errorf("value %d, dictionary %v: the decoder still has the marker in %s", i, d != nil, found)
+				t.Errorf("value %d, dictionary %v: the decoder still contains the marker in %s", i, d != nil, found)
 			}
 			enc.Scrub()
 			if found := findInMemory(enc, marker); found != "" {
-				t.Errorf("value %d, dictionary %v: the encoder still has the marker in %s", i, d != nil, found)
+				t.Errorf("value %d, dictionary %v: the encoder still contains the marker in %s", i, d != nil, found)
 			}
 		}
 		if foundBeforeScrub == 0 {

@@ -19,7 +19,7 @@ func NewSet() (*Set, error) {
 	return &Set{noDictionary: noDictionary, decoders: map[uint32]*Decoder{}}, nil
 }
 
-// Add adds dictionary d, unless the set already has its ID. It returns a *CorruptError if d is
+// Add adds dictionary d, unless the set already contains its ID. It returns a *CorruptError if d is
 // invalid.
 func (s *Set) Add(d Dictionary) error {
 	if s.decoders[d.ID] != nil {
@@ -33,8 +33,8 @@ func (s *Set) Add(d Dictionary) error {
 	return nil
 }
 
-// Append decompresses stored and appends the value to dst. It may return a *CorruptError or
-// *UnknownDictionaryError.
+// Append decompresses a stored value and appends the result to dst. It may return a *CorruptError
+// or *UnknownDictionaryError.
 func (s *Set) Append(dst, stored []byte) ([]byte, error) {
 	h, _, err := DecodeHeader(stored)
 	if err != nil {

@@ -41,7 +41,7 @@ func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 
 func TestTrain_SameSamplesGiveSameDictionary(t *testing.T) {
 	if !bytes.Equal(trainDictionary(t, 5).Bytes, trainDictionary(t, 5).Bytes) {
-		t.Error("equal samples made different dictionaries")
+		t.Error("equal samples produced different dictionaries")
 	}
 }
 

@@ -102,7 +102,7 @@ func (r *Row) Parse(src []byte) (reason string) {
 	for i := range int(r.fieldCount) {
 		n, width := binary.Uvarint(src[off:])
 		if width <= 0 || n > BytesMax {
-			return "bad length of a field"
+			return "invalid field length"
 		}
 		off += width
 		total += n

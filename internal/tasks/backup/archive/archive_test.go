@@ -22,7 +22,7 @@ var (
 	shopOwner = Owner{DatabaseID: "shop-id", Task: 7}
 	goodKey   = NewKey(&[KeyBytes]byte{1})
 	otherKey  = NewKey(&[KeyBytes]byte{2})
-	// packings has each compression, with and without encryption.
+	// packings lists each compression, with and without encryption.
 	packings = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
 )
 
@@ -250,10 +250,6 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 	}
 }
 
-// The files a and b overlap. The first two logs are intact, and must yield the transactions 3 to 7,
-// and 3 to 5 with NotAfter. The damaged logs are, in order: one that lacks transaction 9, one that
-// ends before UpTo, one that does not continue the hash of After, and an unencrypted file in an
-// encrypted log.
 func TestLog_YieldsEachRecordOnceOrReportsDamage(t *testing.T) {
 	s := newSampleTarget(t, Packing{Key: goodKey})
 	a, b, c := s.putLogFile(t, 2, 6), s.putLogFile(t, 4, 8), s.putLogFile(t, 10, 11)
@@ -271,6 +267,7 @@ func TestLog_YieldsEachRecordOnceOrReportsDamage(t *testing.T) {
 		}
 		return fmt.Sprint(txs), nil
 	}
+	// The files a and b overlap.
 	after := sampleRecord(2).LogPoint
 	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7})); got != "[3 4 5 6 7]" {
 		t.Error(got)
@@ -278,14 +275,14 @@ func TestLog_YieldsEachRecordOnceOrReportsDamage(t *testing.T) {
 	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7, NotAfter: sampleRecord(5).Time})); got != "[3 4 5]" {
 		t.Error(got)
 	}
-	_, err := read(Log{After: after, Files: []LogFile{a, b, c}, UpTo: 11})
+	_, err := read(Log{After: after, Files: []LogFile{a, b, c}, UpTo: 11}) // transaction 9 is missing
 	wantDamage(t, err, c.Name)
-	_, err = read(Log{After: after, Files: []LogFile{a}, UpTo: 7})
+	_, err = read(Log{After: after, Files: []LogFile{a}, UpTo: 7}) // the log ends before UpTo
 	wantDamage(t, err, a.Name)
-	_, err = read(Log{After: storage.LogPoint{Tx: 2, Hash: 1}, Files: []LogFile{a}, UpTo: 4})
+	_, err = read(Log{After: storage.LogPoint{Tx: 2, Hash: 1}, Files: []LogFile{a}, UpTo: 4}) // broken hash chain
 	wantDamage(t, err, a.Name)
 	s.packing.Key = nil
-	plain := s.putLogFile(t, 2, 6)
+	plain := s.putLogFile(t, 2, 6) // an unencrypted file in an encrypted log
 	_, err = read(Log{After: after, Files: []LogFile{plain}, UpTo: 4})
 	wantDamage(t, err, plain.Name)
 }

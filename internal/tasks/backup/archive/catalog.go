@@ -68,9 +68,9 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 	return list(ctx, t, key, func(string) bool { return true })
 }
 
-// ListOwn is like List, but includes only the folders that were created by the backup task that
-// owner identifies. A copy of such a folder, in a subfolder or under another name, does not belong
-// to the task, which must not count it, add to it or delete it.
+// ListOwn is like List, but includes only the folders created by the given owner's task. A copy of
+// such a folder, in a subfolder or under another name, does not belong to the task, which must not
+// count it, add to it or delete it.
 func ListOwn(ctx context.Context, t objstore.Target, key *Key, owner Owner) (*Catalog, error) {
 	var lastFolder string // isOwn is cached for this folder, because the listing is grouped by folder
 	var isOwn bool
@@ -346,7 +346,7 @@ func (f *LogFolder) rank() []uint64 {
 // ReadmeName returns the name of the README.txt in a chain's folder.
 func ReadmeName(folder string) string { return join(folder, readmeFile) }
 
-// WithFaults returns a copy of the catalog that has the given faults instead of its own.
+// WithFaults returns a copy of the catalog with its faults replaced.
 func (c *Catalog) WithFaults(faults ...*DamagedError) *Catalog {
 	result := *c
 	result.Backups, result.Logs = nil, nil

@@ -21,7 +21,7 @@
 // the contents of a target. The byte layouts are in format.go, and are documented in
 // docs/format/backup.md.
 //
-// A file is written once and never changed. The manifest is written last, and has the size and
+// A file is written once and never changed. The manifest is written last, and records the size and
 // SHA-256 of each file of its backup; without the manifest the backup does not exist. The files of
 // the shipped log have no manifest. Their names carry everything that planning a restore needs, so
 // one listing is enough.

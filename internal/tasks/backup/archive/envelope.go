@@ -20,8 +20,8 @@ const (
 	envelopeHashEnd = len(envelopeStart) + 2*sha256.Size
 )
 
-// envelope is the outer JSON object of a manifest or timeline file. It has either Content, in clear
-// text, or Encrypted: a packed file that holds the file's name, a line feed and the content.
+// envelope is the outer JSON object of a manifest or timeline file. It contains either Content, in
+// clear text, or Encrypted: a packed file that holds the file's name, a line feed and the content.
 type envelope struct {
 	Content   json.RawMessage
 	Encrypted []byte

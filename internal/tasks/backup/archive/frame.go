@@ -75,8 +75,8 @@ func (p *packer) start(dst []byte, packing Packing, content contentType) []byte 
 	return append(dst, header[:]...)
 }
 
-// appendFrame compresses raw, which has at most FrameBytes, directly into dst, and encrypts it in
-// place.
+// appendFrame compresses raw, which is at most FrameBytes long, directly into dst, and encrypts it
+// in place.
 //
 // The frame's number within the file is both the seed of its checksum and its nonce, so frames
 // cannot be reordered unnoticed. Encryption also authenticates the lengths, the codec and the flags

@@ -85,7 +85,7 @@ func FuzzStream(f *testing.F) {
 	})
 }
 
-// FuzzDocument fuzzes the decoding of manifests and timeline files. The input rest is the part of
+// FuzzDocument fuzzes the decoding of manifests and timeline files. The input is the part of
 // the file after the envelope's hash. The hash is computed for each input, so that the fuzzer gets
 // past it.
 func FuzzDocument(f *testing.F) {

@@ -208,7 +208,7 @@ func (l Log) yieldRecords(ctx context.Context, t objstore.Target, key *Key, yiel
 		key = nil // the caller's key may be meant for another backup in the same target
 	}
 	// Determine the last transaction of the range before yielding any record. Files overlap, so an
-	// earlier file can also have records that NotAfter excludes.
+	// earlier file can also contain records that NotAfter excludes.
 	if !l.NotAfter.IsZero() && len(l.Files) > 0 {
 		records, err := ReadLogFile(ctx, t, key, l.Files[len(l.Files)-1])
 		if err != nil {

@@ -67,7 +67,7 @@ type Manifest struct {
 	// in the shipped log are newer than this backup.
 	ClusterIndex uint64 `json:",omitempty"`
 
-	// Counts has the number of exported items of each kind. It is set only for logical backups.
+	// Counts holds the number of exported items of each kind. It is set only for logical backups.
 	Counts map[string]int64 `json:",omitempty"`
 	Resume json.RawMessage  `json:",omitempty"` // a logical.Point: where the next incremental logical backup begins
 }
@@ -82,8 +82,8 @@ type Environment struct {
 	Header    []byte
 	DataBytes int64 // size of the data file, to check whether a restore has enough disk space
 
-	// Since is 0 if Parts has all pages. Otherwise Parts has only the pages written after Since,
-	// and the parent backup has the rest.
+	// Since is 0 if Parts contains all pages. Otherwise Parts contains only the pages written after
+	// Since, and the parent backup holds the rest.
 	Since storage.TxID `json:",omitempty"`
 	// Start is the last commit when the copy began, and End is the last commit when it ended. The
 	// pages changed while they were being copied, so they are consistent only after Tail has been
@@ -250,7 +250,7 @@ func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 func (m *Manifest) check(encrypted bool) error {
 	switch {
 	case !m.ID.valid() || !m.ID.BelongsTo(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
-		return errors.New("its ID or that of its parent is invalid")
+		return errors.New("its ID or parent ID is invalid")
 	case m.Encrypted != encrypted:
 		return errors.New("its encryption does not match what it declares")
 	case m.Time.IsZero():
@@ -269,7 +269,7 @@ func (m *Manifest) check(encrypted bool) error {
 	names := map[string]bool{}
 	for i, e := range m.environments() {
 		if i > 0 && (!isSafeElement(e.Name) || names[e.Name]) {
-			return fmt.Errorf("%q is not a name for an index's folder", e.Name)
+			return fmt.Errorf("%q is not a valid index folder name", e.Name)
 		}
 		names[e.Name] = true
 		if err == nil {
@@ -288,7 +288,7 @@ func (m *Manifest) ownsName(name string) bool {
 
 func (e *Environment) check(full bool) error {
 	if full && e.Since != 0 {
-		return errors.New("a full backup has only the changes of an environment")
+		return errors.New("a full backup must contain all pages of an environment, not only changed ones")
 	}
 	for _, p := range e.Parts {
 		if err := p.check(); err != nil {
@@ -314,7 +314,7 @@ func (e *Environment) TailLog(encrypted bool) Log {
 }
 
 // Merge returns the environments of the last backup in a chain of snapshots, which must begin with
-// the full backup. In each environment, the parts of the earlier backups precede those of the last.
+// the full backup. In each environment, the parts of the earlier backups come first.
 func Merge(chain []*Backup) (documents Environment, indexes []Environment, err error) {
 	var previous map[string]Environment
 	for _, b := range chain {
@@ -326,7 +326,7 @@ func Merge(chain []*Backup) (documents Environment, indexes []Environment, err e
 			if e.Since != 0 {
 				parent, ok := previous[e.Name]
 				if !ok || parent.Start.Tx < e.Since {
-					return Environment{}, nil, newDamagedError(b.Name(), "it builds on pages that the backup before it does not have")
+					return Environment{}, nil, newDamagedError(b.Name(), "it builds on pages missing from the previous backup")
 				}
 				merged.Since, merged.Parts = 0, append(parent.Parts, e.Parts...)
 			}

@@ -70,12 +70,12 @@ func (id ID) Time() time.Time {
 // Short returns the random suffix of the ID, by which users refer to a timeline.
 func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
 
-// BelongsTo reports whether the ID has the tag of o.
+// BelongsTo reports whether the ID contains the tag of o.
 func (id ID) BelongsTo(o Owner) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.Tag()
 }
 
-// BelongsToDatabase reports whether the ID has the tag of any task of the database.
+// BelongsToDatabase reports whether the ID contains the tag of any task of the database.
 func (id ID) BelongsToDatabase(databaseID string) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.Tag()[:databaseTagBytes]
 }
@@ -115,8 +115,7 @@ func folderName(id ID, database, node, suffix string) string {
 	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, sanitizeName(database), sanitizeName(node), suffix)
 }
 
-// isOwnFolder reports whether folder has a name that the task identified by owner could have
-// generated.
+// isOwnFolder reports whether the owner's task could have generated the folder's name.
 func isOwnFolder(owner Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
 	return ok && id.BelongsTo(owner) &&

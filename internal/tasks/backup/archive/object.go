@@ -45,7 +45,7 @@ func PutBytes(ctx context.Context, t objstore.Target, o Object, b []byte, keepUn
 func PutVerified(ctx context.Context, t objstore.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
 	sum, err := hex.DecodeString(o.SHA256)
 	if err != nil || len(sum) != sha256.Size {
-		return fmt.Errorf("BUG: backup file %q is to be stored without its SHA-256", o.Name)
+		return fmt.Errorf("BUG: backup file %q must not be stored without its SHA-256", o.Name)
 	}
 	if err := t.Put(ctx, o.Name, objstore.Content{ReaderAt: content, Size: o.Size, SHA256: [sha256.Size]byte(sum)}, keepUntil); err != nil {
 		return err

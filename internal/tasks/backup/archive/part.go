@@ -189,12 +189,12 @@ func (x *PartIndex) Locate(no storage.PageNo) (frame, off int, ok bool) {
 	return 0, 0, false
 }
 
-// Frames returns the number of frames that have pages.
+// Frames returns the number of frames that contain pages.
 func (x *PartIndex) Frames() int { return x.part.frameCount() }
 
-// ReadFrames fetches up to count frames, starting with number first, in one range request. It
-// returns the pages of each frame, which the caller may retain. Each frame is checked against its
-// checksum, and authenticated if it is encrypted.
+// ReadFrames fetches up to count frames, starting at the given frame index, in one range request.
+// It returns the pages of each frame, which the caller may retain. Each frame is checked against
+// its checksum, and authenticated if it is encrypted.
 func (x *PartIndex) ReadFrames(ctx context.Context, t objstore.Target, first, count int) ([][]byte, error) {
 	end := min(first+count, x.Frames())
 	b, err := fetchRange(ctx, t, x.name, x.offsets[first], x.offsets[end]-x.offsets[first])
@@ -225,9 +225,9 @@ type PartReader struct {
 	bufs        frameBuffers
 }
 
-// Read fetches a part, verifies its SHA-256, and then passes all its pages to write in the order in
-// which they were added. Consecutive pages are passed together, up to 1 MiB, so a long run may take
-// several calls. The slice is valid only during the call.
+// Read fetches a part, verifies its SHA-256, and then passes all its pages to the write callback in
+// the order in which they were added. Consecutive pages are passed together, up to 1 MiB, so a long
+// run may take several calls. The slice is valid only during the call.
 func (r *PartReader) Read(
 	ctx context.Context, t objstore.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error,
 ) error {

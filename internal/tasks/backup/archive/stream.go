@@ -96,7 +96,7 @@ func OpenStream(ctx context.Context, t objstore.Target, key *Key, s Stream) (io.
 	}{unpacked, r}, nil
 }
 
-// streamReader decodes a packed stream, one frame at a time. Its field unread holds the decoded
+// streamReader decodes a packed stream, one frame at a time. streamReader.unread holds the decoded
 // bytes of the current frame that Read has not returned yet.
 type streamReader struct {
 	r io.Reader

@@ -102,7 +102,7 @@ type ClusterFile struct {
 	Object
 	Index    uint64       // orders the files; the value of clusterdata.Mark.Index, which grows with the Raft log
 	Previous uint64       // Index of the timeline's previous file; 0 for the first
-	Delta    bool         // the file has only the changes since Previous
+	Delta    bool         // the file contains only the changes since Previous
 	Time     time.Time    // when the data was read
 	Tx       storage.TxID // the database's last commit, read after Time
 }

@@ -76,7 +76,7 @@ type Definition struct {
 	objstore.Settings
 }
 
-// Retention specifies which backups are kept. The fields correspond to those of plan.Rule, where
+// Retention specifies which backups are kept. The fields mirror plan.Rule, where
 // MinimumBackupAgeToKeep is called MinAge. If Disabled is set, all backups are kept.
 type Retention struct {
 	Disabled               bool

@@ -1,6 +1,5 @@
-// Package backupdef parses and validates the definition of a backup task: the JSON that the
-// official clients (those of RavenDB, with which Rookery is compatible) send, plus Rookery's
-// extensions.
+// Package backupdef parses and validates the definition of a backup task: the JSON that RavenDB's
+// official clients send, plus Rookery's extensions.
 //
 // Start at Parse and Definition.Validate (definition.go). The cluster stores a definition in two
 // parts: a redacted one that may be shown, and its secrets (secrets.go). Timetable (timetable.go)

@@ -42,7 +42,7 @@ func ParseTimes(property string, text *string, zone *time.Location) (*Times, err
 	return &Times{schedule: schedule, zone: zone}, nil
 }
 
-// Next returns the first matching time later than after, or zero if there is none.
+// Next returns the first matching time after the given one, or zero if there is none.
 func (t *Times) Next(after time.Time) time.Time {
 	if t == nil {
 		return time.Time{}
@@ -52,7 +52,7 @@ func (t *Times) Next(after time.Time) time.Time {
 
 const day = 24 * time.Hour
 
-// LongestInterval returns the longest time between two runs in the 14 months after from,
+// LongestInterval returns the longest time between two runs in the 14 months after the given time,
 // overestimated by up to a day. It returns 0 if there are no runs.
 func (t *Times) LongestInterval(from time.Time) (longest time.Duration) {
 	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {

@@ -176,8 +176,8 @@ func (g *generator) putCommand(id string) database.Command {
 
 func (g *generator) attachmentName() string { return pick(g, "a.txt", "Photo 1%.png") }
 
-// attach uploads one of a few contents, so that documents share them. Occasionally the content is
-// so long that the store and an export both have to split it.
+// attach uploads one of a few fixed payloads, so that documents share them. Occasionally the
+// content is so long that the store and an export both have to split it.
 func (g *generator) attach(ctx context.Context, id string) (database.Command, error) {
 	size := pick[int64](g, 0, 1, 100, 100, 3000, 3000, 20_000)
 	if g.IntN(16) == 0 {

@@ -144,8 +144,9 @@ func (di *digester) addRevisions() {
 	}
 }
 
-// addConflicts adds the versions of each document that is in conflict, and that document's
-// extensions. If all versions are deletions, only the exact digest includes the extensions.
+// addConflicts adds the versions of each document that is in conflict, and its attachments,
+// counters and time series. If all versions are deletions, only the exact digest includes these
+// three.
 func (di *digester) addConflicts() {
 	for versions, err := range di.store.DocumentsInConflict(di.tx, "") {
 		must(di.t, err)

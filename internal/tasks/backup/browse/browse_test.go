@@ -133,9 +133,9 @@ func TestOpen_MatchesOriginalDatabase(t *testing.T) {
 	})
 }
 
-// recoverableContents returns the data that Recover restores, for each document for which include
-// returns true. The key of a document is its lower-case ID. The keys of attachments, counters and
-// time series entries contain " of ", which no ID in these tests does.
+// recoverableContents returns the data that Recover restores, for each document that the filter
+// includes. The key of a document is its lower-case ID. The keys of attachments, counters and time
+// series entries contain " of ", which no ID in these tests does.
 func recoverableContents(t *testing.T, db *database.DB, include func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()

@@ -75,7 +75,8 @@ func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
 	return (&database.RestoreCounters{ID: c.ID, Ops: ops}).Run(tx, store)
 }
 
-// equals reports whether live has the same body and attachments as the backup's version.
+// equals reports whether the live document has the same body and attachments as the backup's
+// version.
 func (c *recoverCommand) equals(live *docstore.Document) (bool, error) {
 	attached, err := attachment.ParseList(live.Extensions.Attachments)
 	return bytes.Equal(live.Data.Text(), c.Data.Text()) && slices.EqualFunc(attached, c.attachments, func(a, b bundle.Attachment) bool {

@@ -25,7 +25,7 @@ type Options struct {
 	// including its key. For a logical backup, Database.Encryption may have any key; it only keeps
 	// the documents from reaching the disk in clear text.
 	Database database.Options
-	// Only selects the documents to read from a logical backup. A snapshot always has all
+	// Only selects the documents to read from a logical backup. A snapshot always contains all
 	// documents.
 	Only Selection
 }

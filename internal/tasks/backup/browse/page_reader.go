@@ -21,7 +21,7 @@ type pageReader struct {
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
 	mu sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
-	// opened has the parts whose archive.PartIndex has been fetched, by their position in parts.
+	// opened holds the parts whose archive.PartIndex has been fetched, by their position in parts.
 	opened map[int]*openPart
 	frames map[frameID]*list.Element // elements of lru
 	lru    list.List                 // holds *frame values, most recently used first

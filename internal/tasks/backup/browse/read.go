@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// backupDocument is a document of the backup in memory. It has everything except the contents of
+// backupDocument is a document of the backup in memory. It holds everything except the contents of
 // attachments and the entries of time series.
 type backupDocument struct {
 	docstore.Document

@@ -39,7 +39,7 @@ type Result struct {
 	// whose counter must never decrease
 	Kept     int64
 	Skipped  int64    // documents that are in conflict in the backup, or are the output of an index
-	NotFound []string // IDs that the backup does not have
+	NotFound []string // IDs that are not in the backup
 }
 
 // Processed returns how many of the Total documents have been handled.

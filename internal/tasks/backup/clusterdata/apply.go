@@ -37,9 +37,8 @@ type ApplyOptions struct {
 	// database is not encrypted.
 	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
-	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Analyzers
-	// and sorters that the original cluster had and this cluster lacks are added to the database
-	// itself.
+	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Any that
+	// only the original cluster had are added to the database itself.
 	State       *state.State
 	SkipIndexes bool
 	// Point selects the changes of later captures that are restored; see Data.AddLater.

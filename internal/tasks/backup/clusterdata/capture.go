@@ -62,38 +62,38 @@ func (m *Mark) ValuesIndex() uint64 { return m.valuesIndex }
 // other entries.
 type versions map[entryID]uint64
 
-// Capture writes the cluster data of a database to w: all of it if since is nil, otherwise the
+// Capture writes the cluster data of a database to w: all of it if prevMark is nil, otherwise the
 // difference from that capture. It omits transactions up to lastClusterTx, which the backup's
 // documents already include. If the snapshot of the documents was taken before the call, the caller
 // must use Cluster.HoldTransactions, because the cluster discards a transaction soon after all
 // replicas have applied it.
 //
 // Errors are fault.Invalid, *state.DatabaseMissingError, and the errors of w.
-func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
+func Capture(src Source, prevMark *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
 	err := src.view(func(current *state.State, record *state.Database, v *values.View) (err error) {
 		if record.Encrypted && !src.Encrypted && !src.ClearText {
 			return KeyRequired(record.Name)
 		}
-		if since == nil || since.databaseID != record.ID {
-			since = &Mark{}
+		if prevMark == nil || prevMark.databaseID != record.ID {
+			prevMark = &Mark{}
 		}
 		c.mark.databaseID, c.mark.stateIndex = record.ID, current.Index
 		if c.mark.valuesIndex, err = v.Index(); err != nil {
 			return err
 		}
-		if err := c.writeHead(record, v, since); err != nil {
+		if err := c.writeHead(record, v, prevMark); err != nil {
 			return err
 		}
 		small, err := src.listSmallEntries(current, record, v)
 		if err != nil {
 			return err
 		}
-		c.mark.smallEntries = c.writeDelta(small, since.smallEntries)
-		if err := c.writeValues(v, since); err != nil {
+		c.mark.smallEntries = c.writeDelta(small, prevMark.smallEntries)
+		if err := c.writeValues(v, prevMark); err != nil {
 			return err
 		}
-		return c.writeTransactions(v, lastClusterTx, since)
+		return c.writeTransactions(v, lastClusterTx, prevMark)
 	})
 	if err == nil {
 		c.mark.checksum, err = c.out.finish()
@@ -104,17 +104,18 @@ func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark,
 	return c.mark, nil
 }
 
-// Changed reports whether a new capture may differ from since. It reads no compare-exchange values.
-func Changed(src Source, since *Mark) (changed bool, err error) {
+// Changed reports whether a new capture may differ from prevMark. It reads no compare-exchange
+// values.
+func Changed(src Source, prevMark *Mark) (changed bool, err error) {
 	err = src.view(func(current *state.State, d *state.Database, v *values.View) error {
-		if changed = since == nil || since.databaseID != d.ID || src.Cluster.LastValueChangeIndex(d.ID) > since.valuesIndex; changed {
+		if changed = prevMark == nil || prevMark.databaseID != d.ID || src.Cluster.LastValueChangeIndex(d.ID) > prevMark.valuesIndex; changed {
 			return nil
 		}
 		if changed = src.Changes != nil && src.Changes.HasChanges(); changed {
 			return nil
 		}
 		small, err := src.listSmallEntries(current, d, v)
-		changed = !maps.Equal(versionsByHash(small), since.smallEntries)
+		changed = !maps.Equal(versionsByHash(small), prevMark.smallEntries)
 		return err
 	})
 	return changed, err
@@ -237,10 +238,10 @@ type capture struct {
 }
 
 // writeHead writes the capture's first entry (see the type head), followed by the recorded changes.
-func (c *capture) writeHead(d *state.Database, v *values.View, since *Mark) error {
+func (c *capture) writeHead(d *state.Database, v *values.View, prevMark *Mark) error {
 	h := head{
 		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
-		Index: c.mark.valuesIndex, Base: since.checksum, Guards: true,
+		Index: c.mark.valuesIndex, Base: prevMark.checksum, Guards: true,
 	}
 	var changes []values.Change
 	if c.Changes != nil {
@@ -259,8 +260,8 @@ func (c *capture) writeHead(d *state.Database, v *values.View, since *Mark) erro
 	return nil
 }
 
-// writeDelta writes the entries of list that differ from before, and a removal for each entry that
-// no longer exists. It returns the versions of list.
+// writeDelta writes the entries of list that differ from their previous versions, and a removal for
+// each entry that no longer exists. It returns the versions of list.
 func (c *capture) writeDelta(list []entry, before versions) versions {
 	current := versionsByHash(list)
 	for i := range list {
@@ -285,14 +286,14 @@ func (c *capture) writeRemoved(before, current versions) {
 	}
 }
 
-// writeValues writes the compare-exchange values and the atomic guards that differ from since, and
-// the removals. It skips the scan if no value has changed since that capture.
-func (c *capture) writeValues(v *values.View, since *Mark) error {
-	if since.values != nil && c.Cluster.LastValueChangeIndex(since.databaseID) <= since.valuesIndex {
-		c.mark.values = since.values
+// writeValues writes the compare-exchange values and the atomic guards that differ from prevMark,
+// and the removals. It skips the scan if no value has changed since that capture.
+func (c *capture) writeValues(v *values.View, prevMark *Mark) error {
+	if prevMark.values != nil && c.Cluster.LastValueChangeIndex(prevMark.databaseID) <= prevMark.valuesIndex {
+		c.mark.values = prevMark.values
 		return nil
 	}
-	c.mark.values = make(versions, len(since.values))
+	c.mark.values = make(versions, len(prevMark.values))
 	for value, err := range v.All() {
 		if err != nil {
 			return err
@@ -302,20 +303,20 @@ func (c *capture) writeValues(v *values.View, since *Mark) error {
 		if e.Kind == guardKind {
 			entryVersion = 1 // a restore needs to know only that the guard exists
 		}
-		if c.mark.values[id] = entryVersion; since.values[id] == entryVersion {
+		if c.mark.values[id] = entryVersion; prevMark.values[id] == entryVersion {
 			continue
 		}
 		e = valueEntry(&value)
 		c.out.add(&e)
 	}
-	c.writeRemoved(since.values, c.mark.values)
+	c.writeRemoved(prevMark.values, c.mark.values)
 	return nil
 }
 
 // writeTransactions writes the cluster-wide transactions after the Raft log index lastClusterTx
-// that the cluster still stores, except for the ones that since already has. It writes a removal
-// for each transaction of since that is no longer among them.
-func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, since *Mark) error {
+// that the cluster still stores, except for the ones already in prevMark. It writes a removal
+// for each transaction of prevMark that is no longer among them.
+func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, prevMark *Mark) error {
 	c.mark.transactions = versions{}
 	for t, err := range v.Pending(lastClusterTx) {
 		if err != nil {
@@ -323,11 +324,11 @@ func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, since 
 		}
 		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
 		id := e.id()
-		if c.mark.transactions[id] = t.Index; since.transactions[id] == 0 {
+		if c.mark.transactions[id] = t.Index; prevMark.transactions[id] == 0 {
 			e.Value = state.MustMarshal(t)
 			c.out.add(&e)
 		}
 	}
-	c.writeRemoved(since.transactions, c.mark.transactions)
+	c.writeRemoved(prevMark.transactions, c.mark.transactions)
 	return nil
 }

@@ -79,7 +79,7 @@ func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
 type inventory struct {
 	// A cluster-wide transaction appears in a change vector as an entry with the tag
 	// docstore.ClusterTxTag, the database's ID for such transactions (head.DecisionID), and the
-	// transaction's Raft log index. newest has the highest such index for each ID. There are
+	// transaction's Raft log index. newest holds the highest such index for each ID. There are
 	// several IDs if the original was itself restored.
 	newest changevector.Vector
 	// newerDocuments lists the documents and tombstones that were written by a transaction whose

@@ -120,7 +120,7 @@ func TestCapture_DeltasEqualFullCapture(t *testing.T) {
 		got, err := readCaptures(f.captures...)
 		must(t, err)
 		if want, err := readCaptures(full.captures...); err != nil || got.Digest() != want.Digest() {
-			t.Fatalf("round %d: the digest of the deltas differs from that of a full capture (error: %v)", round, err)
+			t.Fatalf("round %d: the digest of the deltas differs from a full capture's (error: %v)", round, err)
 		}
 	}
 	c, _ := f.restore(clusterdata.ApplyOptions{})
@@ -202,7 +202,7 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 		state.SetLockMode{Names: []string{"shop"}, Mode: state.PreventDeletesError},
 	)
 	if file := f.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
-		t.Errorf("an unencrypted backup has credentials:\n%s", file)
+		t.Errorf("an unencrypted backup contains credentials:\n%s", file)
 	}
 	c, notes := f.restore(clusterdata.ApplyOptions{})
 	got, want := findRecord(t, c, "copy"), findRecord(t, f.Cluster, "shop")
@@ -298,7 +298,7 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	}).Index
 	must(t, db.Do(t.Context(), &deadletter.Record{Task: key, Put: []deadletter.Entry{{ID: "users/1", Error: "bad", Dead: true}}}))
 	if file := f.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
-		t.Errorf("the backup has credentials:\n%s", file)
+		t.Errorf("the backup contains credentials:\n%s", file)
 	}
 	c, notes := f.restore(clusterdata.ApplyOptions{DB: db})
 	record := findRecord(t, c, "copy")
@@ -317,8 +317,6 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	}))
 }
 
-// The damaged inputs are, in order: a delta without its full capture, a missing delta, a truncated
-// capture, an empty file, and bytes after the end.
 func TestRead_DetectsDamage(t *testing.T) {
 	f := newFixture(t)
 	for range 3 {
@@ -328,9 +326,15 @@ func TestRead_DetectsDamage(t *testing.T) {
 	full := f.captures[0]
 	want, err := readCaptures(full)
 	must(t, err)
-	for _, files := range [][][]byte{{f.captures[1]}, {full, f.captures[2]}, {full[:len(full)-2]}, {nil}, {slices.Concat(full, full)}} {
+	for _, files := range [][][]byte{
+		{f.captures[1]},             // a delta without its full capture
+		{full, f.captures[2]},       // a missing delta
+		{full[:len(full)-2]},        // truncated
+		{nil},                       // empty
+		{slices.Concat(full, full)}, // bytes after the end
+	} {
 		if _, err := readCaptures(files...); !errors.As(err, new(*clusterdata.DamagedError)) {
-			t.Errorf("Read() = %v, want a DamagedError for damaged input or a NewerFormatError for version 2", err)
+			t.Errorf("Read() = %v, want a DamagedError", err)
 		}
 	}
 	for i := range full {
@@ -344,7 +348,7 @@ func TestRead_DetectsDamage(t *testing.T) {
 		}
 	}
 	if _, err := readCaptures(bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1)); !errors.As(err, new(*clusterdata.NewerFormatError)) {
-		t.Errorf("Read() = %v, want a DamagedError for damaged input or a NewerFormatError for version 2", err)
+		t.Errorf("Read() = %v, want a NewerFormatError for version 2", err)
 	}
 }
 

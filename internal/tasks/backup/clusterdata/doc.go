@@ -16,13 +16,13 @@
 //   - The original is the database that was backed up.
 //   - A transaction is a cluster-wide transaction. A transaction of the database's storage is
 //     called a commit.
-//   - The index of a transaction, a change or a compare-exchange value is that of the Raft log
+//   - The index of a transaction, a change or a compare-exchange value is the index of the Raft log
 //     entry that wrote it.
 //   - The progress of a task is the position in the change feed that the task has saved in the
 //     cluster state.
-//   - An atomic guard is the compare-exchange value that exists for each document that a
-//     cluster-wide transaction has written. cluster_tx_documents.go finds such documents in a
-//     restored database, and restores the guards.
+//   - An atomic guard is the compare-exchange value kept for each document written by a
+//     cluster-wide transaction. cluster_tx_documents.go finds such documents in a restored
+//     database, and restores the guards.
 //
 // Captures are written in clear text: the caller compresses and encrypts them.
 package clusterdata

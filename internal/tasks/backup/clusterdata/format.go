@@ -74,9 +74,9 @@ type head struct {
 	ChangesAfter *uint64 `json:",omitempty"`
 }
 
-// ongoingTask is an ETL, queue sink or replication task without its secrets. Backups have only the
-// name of its connection string, so that a restored copy cannot write to the original's destination
-// until the user allows it.
+// ongoingTask is an ETL, queue sink or replication task without its secrets. Backups contain only
+// the name of its connection string, so that a restored copy cannot write to the original's
+// destination until the user allows it.
 type ongoingTask struct {
 	// Key is the task's state.OngoingTask.Key in the original, under which its dead letters are
 	// stored.

@@ -24,8 +24,8 @@ type Data struct {
 	later    []*Data // captures after the restore point; see AddLater
 
 	// These fields are set only in an element of Data.later. Such a capture is read by itself,
-	// without the captures that it builds on. The field changes holds the changes that the capture
-	// lists, and the field removed holds the IDs of the entries that it removes.
+	// without the captures that it builds on. Data.changes holds the changes that the capture
+	// lists, and Data.removed holds the IDs of the entries that it removes.
 	isLater bool
 	changes []values.Change
 	removed map[entryID]bool
@@ -167,7 +167,7 @@ func decode[T any](e *entry) (value T, err error) {
 func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }
 
 // Digest returns a hash that is equal for equal data, whether it was read from one capture or
-// several. It ignores the entries of cluster-wide transactions, because a capture has only the
+// several. It ignores the entries of cluster-wide transactions, because a capture contains only the
 // transactions that the backup's documents may still lack.
 func (d *Data) Digest() string {
 	sum := sha256.New()

@@ -106,25 +106,24 @@ func (d *Data) replay(c *values.Change) {
 	}
 }
 
-// bridgeGap approximates the changes up to the Raft log index end that happened before the capture
-// next begins to list them. Such a gap exists if the node crashed, or an older version wrote the
-// backup.
+// bridgeGap approximates the changes up to the Raft log index end that happened before nextCapture
+// begins to list them. Such a gap exists if the node crashed, or an older version wrote the backup.
 //
-// If the whole gap is at or before end, bridgeGap takes the values and guards from next, including
-// its deletions. Otherwise it takes only the values that were last written at or before end. In
-// both cases it skips the keys that the listed changes of next touch (changedLater), because next
-// has their state from after the gap. The result is exact unless a key changed again before next
-// was captured, or was deleted in a gap that reaches beyond end.
-func (d *Data) bridgeGap(next *Data, end uint64) {
-	gapEnd := next.changesAfter()
+// If the whole gap is at or before end, bridgeGap takes the values and guards from nextCapture,
+// including its deletions. Otherwise it takes only the values that were last written at or before
+// end. In both cases it skips the keys that the listed changes of nextCapture touch (changedLater),
+// because it contains their state from after the gap. The result is exact unless a key changed
+// again before nextCapture was taken, or was deleted in a gap that reaches beyond end.
+func (d *Data) bridgeGap(nextCapture *Data, end uint64) {
+	gapEnd := nextCapture.changesAfter()
 	changedLater := map[entryID]bool{}
-	for i := range next.changes {
-		for j := range next.changes[i].Values {
-			e := valueEntry(&next.changes[i].Values[j])
+	for i := range nextCapture.changes {
+		for j := range nextCapture.changes[i].Values {
+			e := valueEntry(&nextCapture.changes[i].Values[j])
 			changedLater[e.id()] = true
 		}
 	}
-	for id, e := range next.entries {
+	for id, e := range nextCapture.entries {
 		switch {
 		case e.Kind == identityKind:
 			// always take the later identity: one that is too high only leaves some IDs unused
@@ -142,8 +141,8 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 		return
 	}
 	maps.DeleteFunc(d.entries, func(id entryID, e entry) bool {
-		_, present := next.entries[id]
-		deleted := next.removed[id] || next.head.Base == "" && !present
+		_, present := nextCapture.entries[id]
+		deleted := nextCapture.removed[id] || nextCapture.head.Base == "" && !present
 		return deleted && !changedLater[id] && (e.Kind == valueKind || e.Kind == guardKind)
 	})
 }

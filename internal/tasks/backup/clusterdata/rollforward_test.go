@@ -41,8 +41,8 @@ func (f *fixture) signUp(n int) uint64 {
 	}).Index
 }
 
-// openWithReplicatedUser returns a database that has only the document users/n of the transaction
-// with the given Raft log index, as if replication had delivered it.
+// openWithReplicatedUser returns a database that contains only the document users/n of the
+// transaction with the given Raft log index, as if replication had delivered it.
 func (f *fixture) openWithReplicatedUser(n int, index uint64) *database.DB {
 	f.t.Helper()
 	db := openCopy(f.t)
@@ -78,15 +78,13 @@ func (f *fixture) restoreAndRollForward(options clusterdata.ApplyOptions) (keys 
 	return strings.TrimSpace(keys), notes
 }
 
-// Change 1 is the transaction of signUp, and change 2 deletes emails/1 (see recordChanges for their
-// commits and times). The four points select no change, change 1 by commit, change 1 by time, and
-// both changes.
+// See recordChanges for the commit and time of each change.
 func TestApply_RollsForwardToThePoint(t *testing.T) {
 	f := newFixture(t)
 	f.recordChanges()
 	f.capture()
-	index := f.signUp(1)
-	f.propose(values.DeleteCompareExchange{Name: "shop", Key: "emails/1", Index: index})
+	index := f.signUp(1)                                                                 // change 1
+	f.propose(values.DeleteCompareExchange{Name: "shop", Key: "emails/1", Index: index}) // change 2
 	f.capture()
 	const guards = "rvn-atomic/orders/1 rvn-atomic/users/1"
 	check := func(point clusterdata.Point, want string, wantDocuments int) {
@@ -97,6 +95,7 @@ func TestApply_RollsForwardToThePoint(t *testing.T) {
 			t.Errorf("%+v: got %q and %v, want %q and %d documents", point, got, documents, want, wantDocuments)
 		}
 	}
+	// These points select no change, change 1 by commit, change 1 by time, and both changes.
 	check(clusterdata.Point{BeforeTx: 1}, "", 0)
 	check(clusterdata.Point{BeforeTx: 2}, "emails/1 "+guards, 2)
 	check(clusterdata.Point{BeforeTx: 9, Time: time.Unix(1, 0)}, "emails/1 "+guards, 2)
@@ -119,8 +118,9 @@ func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
 	}
 }
 
-// A crash loses the recorded changes, so the next capture has only the resulting values. The test
-// simulates a restart by dropping the mark, and by starting to record only after the transactions.
+// A crash loses the recorded changes, so the next capture contains only the resulting values. The
+// test simulates a restart by dropping the mark, and by starting to record only after the
+// transactions.
 func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
 	f := newFixture(t)
 	f.capture()

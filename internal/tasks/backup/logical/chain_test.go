@@ -44,10 +44,10 @@ func newPut(id, text string) database.Command {
 }
 
 // newSeriesAppend returns a command that appends count entries to the series "Pulse" of a document,
-// one per second, starting at Unix time from.
-func newSeriesAppend(id string, from, count int) database.Command {
+// one per second, starting at Unix time startSec.
+func newSeriesAppend(id string, startSec, count int) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: "Pulse"}
-	for i := from; i < from+count; i++ {
+	for i := startSec; i < startSec+count; i++ {
 		in.Appends = append(in.Appends, timeseries.Entry{At: timeseries.Instant(i) * 1000, Values: []float64{math.Sqrt(float64(i))}})
 	}
 	return &database.ChangeSeries{In: in}
@@ -248,9 +248,6 @@ func TestRestore_SelectsDocuments(t *testing.T) {
 	})
 }
 
-// The first four cases combine files that do not form a chain. The others damage the full backup:
-// they truncate it, raise its format version, inflate the document count in its header, and hide
-// its attachment contents.
 func TestRestore_RejectsInvalidChain(t *testing.T) {
 	c := newChain(t)
 	c.apply(newPut("users/1", userJSON))
@@ -266,10 +263,13 @@ func TestRestore_RejectsInvalidChain(t *testing.T) {
 			t.Errorf("got %v, want an error that contains %q", err, want)
 		}
 	}
+	// Files that do not form a chain.
 	wantRestoreError("file 1 of the backup: it is an incremental backup", first)
 	wantRestoreError("file 2 of the backup: it continues at etag", full, second)
 	wantRestoreError("it is a full backup", full, full)
 	wantRestoreError("it is an export", full, []byte(`{"BuildVersion":54117}`))
+	// A damaged full backup: truncated, with a newer format version, with an inflated document
+	// count, and without its attachment contents.
 	wantRestoreError("file 1 of the backup", full[:len(full)-3])
 	wantRestoreError("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
 	wantRestoreError("it should restore", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))

@@ -4,7 +4,7 @@
 //
 // Start at Write (write.go) and Restore (restore.go). Package transfer defines the contents of the
 // files. This package adds two things that an export of a live database needs. A hold keeps
-// tombstones from being purged until the next backup has them (hold.go). And if the database
+// tombstones from being purged until the next backup includes them (hold.go). And if the database
 // changes so fast that it cannot keep the old pages for the export's read transaction, Write copies
 // the database's files to a temporary directory, and exports that scratch copy instead
 // (scratch.go). docs/adr/0087-logical-backups.md has the reasons.

@@ -85,8 +85,8 @@ func holdPositions(tx storage.Tx, store *bundle.Store) (map[string]int64, error)
 	return positions, nil
 }
 
-// checkIncremental returns a *FullNeededError unless the database, as seen by tx, still has all
-// changes since the end of the previous backup, and each hold is at that point. If previous is
+// checkIncremental returns a *FullNeededError unless the database, as seen by tx, still contains
+// all changes since the end of the previous backup, and each hold is at that point. If previous is
 // zero, the backup is a full one, which is always possible.
 func checkIncremental(tx storage.Tx, db *database.DB, holds []string, previous *Point) error {
 	switch {

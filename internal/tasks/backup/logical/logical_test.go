@@ -118,8 +118,8 @@ func forEachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand))
 }
 
 // Each seed writes a chain of seven backups, and restores both the whole chain and a random prefix
-// of it, which has middle files. One database in four behaves as if it had other replicas
-// (SetGrouped).
+// of it (the variable middle is its length). One database in four behaves as if it had other
+// replicas (SetGrouped).
 func TestRestore_EqualsRandomDatabase(t *testing.T) {
 	forEachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
 		t.Helper()

@@ -16,7 +16,7 @@ import (
 type File func() (io.ReadCloser, error)
 
 // RestoreOptions selects what is restored. The zero value restores all documents with their
-// extensions.
+// revisions, attachments, counters and time series.
 type RestoreOptions struct {
 	// IDs or Collection, if set, selects documents, and makes Restore read each file twice.
 	// Documents that were in the collection at an earlier backup of the chain may be restored too.

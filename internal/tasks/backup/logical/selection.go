@@ -17,7 +17,7 @@ import (
 type selection struct {
 	collection string
 	ids        map[string]bool // lower case
-	// attachmentHashes has the hashes of each document's attachments, by lower-case ID. They are
+	// attachmentHashes holds the hashes of each document's attachments, by lower-case ID. They are
 	// collected in advance because, in a file, the contents precede the documents that use them.
 	attachmentHashes map[string]map[string]bool
 }

@@ -67,7 +67,7 @@ type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 // the database, nor causes it to reject writes. If the database gives up the old pages that the
 // export is reading (*transfer.SnapshotLostError), Write starts over from a scratch copy.
 //
-// Errors are *FullNeededError, fault.Invalid, and the errors of begin and its writer.
+// Errors are *FullNeededError, fault.Invalid, and the errors of the BeginFunc and its writer.
 func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Result, error) {
 	dbCluster := clusterdata.ForDatabase(src.Cluster, src.DB.Name())
 	record, err := dbCluster.Record()
@@ -83,7 +83,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		}
 	}
 	// The cluster must not discard the cluster-wide transactions that the chosen state lacks, until
-	// the function begin has captured them. This is unrelated to the holds on tombstones.
+	// the BeginFunc has captured them. This is unrelated to the holds on tombstones.
 	release := src.Cluster.HoldTransactions(record.ID)
 	defer func() { release() }()
 	beginAndRelease := func(lastClusterTx uint64) (io.Writer, error) {
@@ -100,8 +100,8 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 }
 
 // write exports db, which is the database or its scratch copy. The header's field Decision, which
-// it passes to begin, is the Raft log index of the last cluster-wide transaction in the exported
-// state.
+// it passes to the BeginFunc, is the Raft log index of the last cluster-wide transaction in the
+// exported state.
 func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin BeginFunc) (r Result, err error) {
 	dbCluster := clusterdata.ForDatabase(s.Cluster, s.DB.Name())
 	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptionExporter{dbCluster}}
