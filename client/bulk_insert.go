@@ -268,8 +268,8 @@ func (b *BulkInsert) write(text []byte) error {
 }
 
 // fail ends the bulk insert after a write failed with err: it aborts the request if that is still
-// running, and waits for it. It returns the request's error, which explains the failed write,
-// unless the request has none or err is a *ContentError. In these cases it returns err.
+// running, and waits for it. It returns the request's error, which explains the failed write, or
+// err if the request succeeded or err is a *ContentError.
 func (b *BulkInsert) fail(err error) error {
 	if !errors.Is(err, io.ErrClosedPipe) {
 		_ = b.pipe.CloseWithError(err) // never fails

@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// After Close, all documents and their extensions are stored. The reader of the attachment has more
-// bytes than its declared size, and these must be ignored. A second Close succeeds too, but a Store
-// after Close fails.
+// After Close, all documents and their attachments, counters and time series are stored. The reader
+// of the attachment has more bytes than its declared size, and these must be ignored. A second
+// Close succeeds too, but a Store after Close fails.
 func TestBulkInsert_StoresDocumentsAndExtensions(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())

@@ -88,7 +88,7 @@ func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 				continue
 			}
 			if got.Type != typ || got.Value != want || got.Name != "likes" || got.ID != "users/1" {
-				t.Errorf("change = %+v, want the type, document ID, name and value or time range of the counter or time series just written", got)
+				t.Errorf("change = %+v, want %v of likes on users/1 with value %v", got, typ, want)
 			}
 			break
 		}
@@ -100,7 +100,7 @@ func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 		got, err, _ = next()
 		must(t, err)
 		if got.Type == client.TimeSeriesPut && (!got.From.Equal(at) || !got.To.Equal(at) || got.ID != "c/2" || got.Name != "HR") {
-			t.Errorf("change = %+v, want the type, document ID, name and value or time range of the counter or time series just written", got)
+			t.Errorf("change = %+v, want series HR of c/2 at %v", got, at)
 		}
 	}
 }

@@ -32,9 +32,8 @@ type Config struct {
 	// HTTPClient sends the requests. If HTTPClient is nil, the store creates a client that does not
 	// follow redirects.
 	HTTPClient *http.Client
-	// TLS specifies the client certificate and the trusted certificate authorities. It is used only
-	// if HTTPClient is nil. If TLS is nil, the store trusts the system's authorities and presents
-	// no certificate.
+	// TLS specifies the client certificate and the trusted CAs. It is used only if HTTPClient is
+	// nil. If TLS is nil, the store trusts the system's root CAs and presents no certificate.
 	TLS *tls.Config
 	// Key is an API key, which starts with "rk1-". The store uses it to log in and to renew its
 	// tokens. Key takes precedence over a client certificate.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A DeadLetter records a subscription's document whose deliveries have failed; see [Item.Fail].
+// A DeadLetter records a document that a subscription has failed to deliver; see [Item.Fail].
 type DeadLetter struct {
 	ID, ChangeVector  string // ID and change vector of the document
 	State             string // "Dead", or "Retrying" while waiting for NextTry

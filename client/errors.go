@@ -43,7 +43,7 @@ type ConcurrencyError struct {
 	ID               string // document ID; may be empty
 	Expected, Actual string // change vectors; an empty Expected means that no document was expected
 
-	// Moved lists what has changed among the things that a [Store.SnapshotSession] has read: first
+	// Moved lists the parts of a [Store.SnapshotSession]'s read set that have changed: first
 	// document IDs, then ID prefixes and collections.
 	Moved []string
 }
@@ -116,8 +116,8 @@ type KilledError struct{ *ServerError }
 
 func (e *KilledError) Unwrap() error { return e.ServerError }
 
-// A DocumentMissingError reports an operation on an attachment, counter or other extension of a
-// document that does not exist.
+// A DocumentMissingError reports an operation on a nonexistent document's attachments, counters,
+// time series or similar data.
 type DocumentMissingError struct{ *ServerError }
 
 func (e *DocumentMissingError) Unwrap() error { return e.ServerError }

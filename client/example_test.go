@@ -100,9 +100,9 @@ func ExampleConcurrencyError() {
 	check(second.Store(ctx, &Employee{Name: "Robert"}, "employees/1"))
 	err := second.SaveChanges(ctx)
 	if e, ok := errors.AsType[*client.ConcurrencyError](err); ok {
-		fmt.Println("document", e.ID, "is not what the session saw")
+		fmt.Println("document", e.ID, "was written by another session")
 	}
-	// Output: document employees/1 is not what the session saw
+	// Output: document employees/1 was written by another session
 }
 
 // In this example, two doctors are on call, and at least one must remain on call. Each transaction

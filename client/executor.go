@@ -292,8 +292,8 @@ func (s *Store) readResponse(c *call, n node, address string, resp *http.Respons
 	return result, nil
 }
 
-// hasErrorClass reports whether body names an error class. That distinguishes a 404 that is an
-// error, such as for an unknown route, from a 404 that means that the item does not exist.
+// hasErrorClass reports whether body names an error class. That distinguishes a 404 error, such as
+// for an unknown route, from a 404 for a missing item.
 func hasErrorClass(body []byte) bool {
 	e, ok := parseErrorBody(body)
 	return ok && e.class != ""

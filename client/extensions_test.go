@@ -110,8 +110,7 @@ func (r failingReader) Read(p []byte) (int, error) {
 var errReadFailed = errors.New("bad disk")
 
 // A failed save writes nothing. It can be retried if the attachment content can be rewound, and the
-// retry is a *UsageError otherwise. The test wraps a reader in io.MultiReader to hide its Seek
-// method.
+// retry is a *UsageError otherwise.
 func TestAttachments_FailedSaveWritesNothing(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -122,6 +121,7 @@ func TestAttachments_FailedSaveWritesNothing(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	wantEqual(t, readAttachment(t, s, "users/2", "a"), "again")
 
+	// io.MultiReader hides the Seek method.
 	must(t, s.Attachments("users/3").Put("a", io.MultiReader(strings.NewReader("x")), ""))
 	wantAs[*client.DocumentMissingError](t, s.SaveChanges(t.Context()))
 	wantAs[*client.UsageError](t, s.SaveChanges(t.Context()))
@@ -223,10 +223,8 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 }
 
 // A patch runs on the server, after the session's own changes to the document (here, Company) have
-// been stored. The Go value that the session tracks is then updated with the result. The script
-// "throw 1" shows that the script does not run for a missing document: users/2 is created by the
-// IfMissing script, and users/3 is skipped. The last part tests PatchNow, which does not wait for
-// SaveChanges.
+// been stored. The Go value that the session tracks is then updated with the result. The last part
+// tests PatchNow, which does not wait for SaveChanges.
 func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
@@ -237,6 +235,8 @@ func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	must(t, s.Increment("users/1", "Address.Visits", 2))
 	must(t, s.Increment("users/1", "Age", 0.5))
 	must(t, s.Increment("users/1", "Age", 0.5))
+	// The script does not run for a missing document: IfMissing creates users/2, and users/3 is
+	// skipped.
 	must(t, s.Patch("users/2", "throw 1", client.IfMissing("this.Name = args.name"), client.Param("name", "Eve")))
 	must(t, s.Patch("users/3", "throw 1"))
 	must(t, s.SaveChanges(t.Context()))
@@ -267,8 +267,7 @@ type pulse struct{ Rate, Effort float64 }
 // the order of the calls. In an incremental series, whose name starts with "INC:", increments for
 // the same time add up.
 //
-// The last part writes and reads entries as structs (client.Point). The type user cannot be used
-// for that, because its fields are not all of type float64.
+// The last part writes and reads entries as structs (client.Point).
 func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -308,6 +307,7 @@ func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	got, err := client.All(client.Points[pulse](t.Context(), effort, time.Time{}, time.Time{}))
 	must(t, err)
 	wantEqual(t, got, points)
+	// The fields of a point must all be of type float64.
 	_, err = client.PointOf[user](client.Entry{Values: []float64{1}})
 	wantAs[*client.UsageError](t, err)
 }

@@ -32,7 +32,8 @@ type IndexField struct {
 	// Indexing is "Search" for full-text search, "Exact" to respect case, or "No" for no indexing.
 	Indexing string `json:",omitempty"`
 	Analyzer string `json:",omitempty"`
-	// "Yes" stores the value in the index, so that it can be read without loading the document
+	// Storage is "Yes" to store the value in the index, so that it can be read without loading the
+	// document.
 	Storage string `json:",omitempty"`
 }
 

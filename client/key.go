@@ -106,7 +106,7 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, rejected string) (
 }
 
 // sendLogin is the login.Sender of t's token cache. Status 421 is not an error: the request was
-// encrypted for an outdated public key of the node, and the body has the new one for a retry.
+// encrypted for an outdated public key of the node, and the body contains the new one for a retry.
 func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

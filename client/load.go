@@ -132,8 +132,7 @@ func distinct(ids []string) []string {
 	return list
 }
 
-// idsToFetch returns the IDs in ids that the session has neither tracked nor cached, without
-// duplicates.
+// idsToFetch returns the distinct IDs that the session has neither tracked nor cached.
 func (s *Session) idsToFetch(ids []string) []string {
 	var list []string
 	seen := map[string]bool{}

@@ -163,13 +163,14 @@ func TestLock_SurvivesLostResponses(t *testing.T) {
 	})
 }
 
-// The holder notices when another client deletes the lock's compare-exchange value. The deletion
-// needs the current Value.Index, which equals the fencing token until the first renewal. The test
-// also checks that Lock rejects a lease that is too short.
+// The holder notices when another client deletes the lock's compare-exchange value. The test also
+// checks that Lock rejects a lease that is too short.
 func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)
 		l := p1.mustLock(t)
+		// The deletion needs the current Value.Index, which equals the fencing token until the
+		// first renewal.
 		_, ok, err := client.DeleteValue[any](t.Context(), p2.Store, "locks/report", l.Fence())
 		must(t, err)
 		wantEqual(t, ok, true)

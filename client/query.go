@@ -84,8 +84,8 @@ type QueryStats struct {
 	hints *[]QueryHint // a pointer, so that QueryStats is comparable
 }
 
-// A QueryHint reports that a query refers to a collection or field that no document has. Such a
-// query still succeeds.
+// A QueryHint reports that a query refers to a nonexistent collection or field. Such a query still
+// succeeds.
 type QueryHint struct {
 	Kind       string // "UnknownCollection" or "UnknownField"
 	Name       string
@@ -200,8 +200,8 @@ func queryCall(settings querySettings) (*call, error) {
 	return &call{method: http.MethodPost, path: "/queries", body: body, effect: readOnly, cacheable: true}, nil
 }
 
-// storeStats parses the statistics and warnings in the response to a query, and stores them where
-// the options have requested them.
+// storeStats parses the statistics and warnings in the response to a query, and stores them in the
+// variables passed to Statistics and Warnings.
 func (q *querySettings) storeStats(url string, body []byte) (QueryStats, error) {
 	var parsed struct {
 		QueryStats

@@ -152,13 +152,12 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 
 // Each of 90 tenants has its own SessionOptions.RoutingKey. The tenants are spread over the nodes.
 // When node b fails, only its tenants move, and they return when it recovers.
-//
-// tenantNodes returns one letter per tenant: the node that served it. It compares only the last two
-// requests of a tenant, the read and the write that succeeded, because a failed attempt on node b
-// may precede them.
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.RoundRobin})
+		// tenantNodes returns one letter per tenant: the node that served it. It compares only the
+		// last two requests of a tenant, the read and the write that succeeded, because a failed
+		// attempt on node b may precede them.
 		tenantNodes := func() (nodeByTenant string) {
 			for i := range 90 {
 				s := store.SessionWith(client.SessionOptions{RoutingKey: fmt.Sprint("tenant ", i)})

@@ -18,8 +18,8 @@ type errorBody struct {
 
 // parseErrorBody parses the body of an error response. ok is false if it is not a JSON object.
 //
-// Property names are matched case-sensitively. The body has both "Type" and the "type" of RFC 9457,
-// which encoding/json would confuse when decoding into a struct.
+// Property names are matched case-sensitively. The body contains both "Type" and the "type" of RFC
+// 9457, which encoding/json would confuse when decoding into a struct.
 func parseErrorBody(text []byte) (body errorBody, ok bool) {
 	var properties map[string]json.RawMessage
 	if err := json.Unmarshal(text, &properties); err != nil || properties == nil {

@@ -158,7 +158,7 @@ var (
 // recordQuery adds to the read set the collections that a query could have matched or loaded
 // documents from. It infers them from the name of the index that served the query: "AllDocs",
 // "collection/<name>" or "Auto/<collection>/By<fields>". A query that uses the keyword "load" can
-// read any collection. Queries of static indexes, or of other data than documents, are errors.
+// read any collection. Queries of static indexes, or of data other than documents, are errors.
 func (s *Session) recordQuery(rql, index string) error {
 	if s.snapshot == nil {
 		return nil

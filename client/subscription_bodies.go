@@ -14,7 +14,7 @@ type optionsBody struct {
 	OrderBy                                      string
 	Retries                                      int
 	VisibilityTimeout, RetryAfter, RetryAfterMax wiretime.Span
-	// an empty webhookBody removes the webhook
+	// An empty webhookBody removes the webhook.
 	Webhook *webhookBody `json:",omitempty"`
 }
 

@@ -50,7 +50,7 @@ func FromTime(t time.Time) string { return t.UTC().Format(dateFormat) }
 
 // A Webhook is an HTTP endpoint that receives the batches of a subscription. SecretName names the
 // secret in the cluster's secret store that signs the requests. While secrets are being rotated,
-// PreviousSecretName names the old one, and each request has both signatures.
+// PreviousSecretName names the old one, and each request carries both signatures.
 type Webhook struct {
 	URL                            string
 	SecretName, PreviousSecretName string

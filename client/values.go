@@ -101,7 +101,7 @@ func DeleteValue[T any](ctx context.Context, s *Store, key string, index int64) 
 func changeValue[T any](
 	ctx context.Context, s *Store, method, key string, index int64, body []byte,
 ) (current Value[T], ok bool, err error) {
-	// the request ID makes retries idempotent
+	// The request ID makes retries idempotent.
 	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {newRequestID()}}
 	resp, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: idempotent})
 	if err != nil {

@@ -87,8 +87,8 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	return w.run(ctx)
 }
 
-// cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed before the
-// channel done is. It returns false if the store is already closed.
+// cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed while the
+// done channel is still open. It returns false if the store is already closed.
 func (s *Store) cancelOnClose(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
 	return s.goroutines.Start(func(storeCtx context.Context) {
 		select {

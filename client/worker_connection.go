@@ -121,7 +121,7 @@ func (c *connection) watchHeartbeats(ctx context.Context) {
 }
 
 // childContext returns a child of ctx that is canceled when the connection ends: immediately if the
-// connection broke, and after the duration grace if the server closed it.
+// connection broke, and after the grace period if the server closed it.
 func (c *connection) childContext(ctx context.Context, grace time.Duration) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	c.running.Go(func() {

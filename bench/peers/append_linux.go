@@ -13,7 +13,7 @@ import (
 // back, so it is a lower bound on the cost of a durable PUT.
 type appender struct {
 	journal *os.File
-	writeMu sync.Mutex // held by the goroutine that writes a group; guards the field offset
+	writeMu sync.Mutex // held by the goroutine that writes a group; guards offset
 	// position in the file of the next write
 	offset int64
 

@@ -8,7 +8,7 @@ import "errors"
 type appender struct{}
 
 func newAppender(string) (*appender, error) {
-	return nil, errors.New("durable PUTs are measured on Linux only: they need writes around the page cache")
+	return nil, errors.New("durable PUTs are measured on Linux only: they need direct I/O")
 }
 
 func (*appender) append([]byte) error { return nil }

@@ -63,7 +63,7 @@ func (b *bleveIndex) Search(words string) error {
 		return err
 	}
 	if result.Total == 0 {
-		return fmt.Errorf("no text has any of %q", words)
+		return fmt.Errorf("no text contains any of %q", words)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (s *changeStream) Load(count uint64) error {
 	return nil
 }
 
-// Read reads count orders from the change stream, and calls the function each with the order number
+// Read reads count orders from the change stream, and invokes the callback with the order number
 // (the field No) of every order. If decode is set, it first decodes each batch into workload.Order
 // values. Unlike a Rookery subscription worker, it does not save its position after each batch.
 func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
@@ -84,7 +84,7 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 		}
 		order, ok := stream.Current.Lookup("fullDocument").DocumentOK()
 		if !ok {
-			return fmt.Errorf("an event without a document: %s", stream.Current)
+			return fmt.Errorf("change event has no document: %s", stream.Current)
 		}
 		if !decode {
 			each(order.Lookup("No").StringValue())
@@ -100,8 +100,8 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 	return nil
 }
 
-// decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does. It then calls the
-// function each with the field No of every order, in sequence.
+// decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does. It then invokes
+// the callback with the No field of every order, in sequence.
 func decodeOrders(batch []bson.Raw, each func(no string)) error {
 	orders, parts := make([]workload.Order, len(batch)), runtime.GOMAXPROCS(0)
 	errs := make([]error, parts)

@@ -71,7 +71,7 @@ func (c *etcdCluster) Writer(workloadName string) (func(uint64) error, error) {
 		key := "keys/" + strconv.FormatUint(number, 10)
 		resp, err := c.client.Txn(context.Background()).If(etcd.Compare(etcd.CreateRevision(key), "=", 0)).Then(etcd.OpPut(key, workload.RaftValue)).Commit()
 		if err == nil && !resp.Succeeded {
-			err = errors.New("a new key exists")
+			err = errors.New("the key to create already exists")
 		}
 		return err
 	}, nil

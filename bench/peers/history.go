@@ -33,7 +33,7 @@ type historyEntry struct {
 func parseHistory(text string) ([]historyEntry, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if lines[0] != historyColumns {
-		return nil, fmt.Errorf("history: line 1 does not name the columns %q", historyColumns)
+		return nil, fmt.Errorf("history: line 1 must name the columns %q", historyColumns)
 	}
 	var list []historyEntry
 	for i, line := range lines[1:] {
@@ -44,7 +44,7 @@ func parseHistory(text string) ([]historyEntry, error) {
 		kind, name, _ := strings.Cut(cells[2], " ")
 		median, err := strconv.ParseFloat(cells[4], 64)
 		if err != nil || !workload.IsWorkload(kind, name) {
-			return nil, fmt.Errorf("history: line %d: %q is no figure of a workload", i+2, line)
+			return nil, fmt.Errorf("history: line %d: %q is not a valid workload result", i+2, line)
 		}
 		r := workload.Result{Subject: cells[3], Name: name, Value: median, Unit: cells[5], Rounds: []float64{median}}
 		list = append(list, historyEntry{run: cells[0] + " " + cells[1], measurement: measurement{kind: kind, result: r}})

@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// sampleHistory has two runs. In the first, Rookery's put rate is 3 times that of the subject
-// "postgres" and 0.75 times that of the subject "durable", and its disk usage is 0.5 times that of
-// "postgres". The second run records only one ratio, a put rate of 0.5 times that of "durable"; it
-// did not measure PostgreSQL.
+// sampleHistory has two runs. In the first, Rookery's put rate is 3 relative to the subject
+// "postgres" and 0.75 relative to "durable", and its disk usage is 0.5 relative to "postgres". The
+// second run records only one ratio, a put rate of 0.5 relative to "durable"; it did not measure
+// PostgreSQL.
 const sampleHistory = historyColumns + `
 2026-01-01	aaaaaaa	http put/32	rookery	3000	1/s
 2026-01-01	aaaaaaa	http put/32	postgres	1000	1/s

@@ -51,7 +51,7 @@ func (e *limitEngine) Commit(rows []workload.Row) error {
 	}
 	size := (len(record) + directIOBlockBytes - 1) / directIOBlockBytes * directIOBlockBytes
 	if size > writeBufferBytes {
-		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, writeBufferBytes)
+		return fmt.Errorf("commit of %d bytes exceeds the buffer size of %d", size, writeBufferBytes)
 	}
 	if e.offset+int64(size) > journalFileBytes {
 		e.offset = 0

@@ -9,5 +9,5 @@ import (
 )
 
 func openLimit(string) (workload.Engine, error) {
-	return nil, errors.New("the limit is measured on Linux only: it needs writes around the page cache")
+	return nil, errors.New("the limit is measured on Linux only: it needs direct I/O")
 }

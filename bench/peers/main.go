@@ -76,7 +76,7 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
+		return fmt.Errorf("missing subcommand: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -112,7 +112,7 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
 		args[0])
 }
 

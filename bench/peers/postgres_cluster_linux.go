@@ -170,7 +170,7 @@ func (cl *postgresCluster) start() error {
 			return conn.Close(context.Background())
 		}
 		if time.Since(began) > clusterStartTimeout {
-			return errors.Join(fmt.Errorf("postgres does not take connections: %w", err), cl.Close())
+			return errors.Join(fmt.Errorf("postgres is not accepting connections: %w", err), cl.Close())
 		}
 		select {
 		case <-cl.exited:
@@ -229,7 +229,7 @@ func (cl *postgresCluster) crash() error {
 	case <-time.After(clusterStopTimeout):
 		_ = cl.cmd.Process.Kill()
 		<-cl.exited
-		return errors.New("postgres did not end when asked to, and was killed")
+		return errors.New("postgres did not exit on SIGQUIT, and was killed")
 	}
 }
 

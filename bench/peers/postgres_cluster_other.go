@@ -12,7 +12,7 @@ import (
 // postgresCluster is a stub: it is implemented only on Linux.
 type postgresCluster struct{ dir string }
 
-var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory is counted as Linux tells it")
+var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory usage is read from /proc")
 
 func newPostgresCluster(string) (*postgresCluster, error) { return nil, errLinuxOnly }
 

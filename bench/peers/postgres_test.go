@@ -15,9 +15,9 @@ func smallOrder(dst []byte, order uint64) []byte {
 	return append(appendID(append(dst, `{"Freight":1,"id":"`...), order), `"}`...)
 }
 
-// Orders that each write method has stored can be read after a crash, and the server reports its
-// memory and disk usage. The test stores copyRows+16 = 10016 orders, each with a freight of 1, and
-// then adds 1 to the freight of two of them.
+// Orders stored by any write method can be read after a crash, and the server reports its memory
+// and disk usage. The test stores copyRows+16 = 10016 orders, each with a freight of 1, and then
+// adds 1 to the freight of two of them.
 func TestPostgres_StoresAndFinds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a PostgreSQL server")

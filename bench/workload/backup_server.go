@@ -10,7 +10,7 @@ import (
 // RunServerBackups measures the backups of the server program s.Bin.
 func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	return RunBackups(c, subject, func(dir string, orders OrderGenerator) (Dumper, error) {
 		db, err := startHTTPDatabase(s, dir, orders)
@@ -60,7 +60,8 @@ func (d *backupDatabase) startLogShipping(folder string) error {
 	return d.awaitShipped(time.Time{})
 }
 
-// awaitShipped waits until the database can be restored to a point in time after since.
+// awaitShipped waits until the database can be restored to a point in time later than the given
+// one.
 func (d *backupDatabase) awaitShipped(since time.Time) error {
 	return WaitUntil("the log is shipped", func() bool {
 		var state struct {

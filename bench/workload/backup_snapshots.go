@@ -83,7 +83,7 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 		func() error { return db.awaitShipped(time.Now().Add(-duration)) },
 	} {
 		if err := action(); err != nil {
-			return fmt.Errorf("clients beside a backup: %w", err)
+			return fmt.Errorf("client load during a backup: %w", err)
 		}
 	}
 	// Of the two phases without a backup, use the one with the lower p99. A stall of the machine

@@ -110,7 +110,7 @@ func (r *engineRound) measureScan() error {
 			return fmt.Errorf("scan: %w", err)
 		}
 		if n != r.loaded || bytes < n*documentBytes {
-			return errors.New("scan: found other rows than were stored")
+			return errors.New("scan: the rows read differ from the rows stored")
 		}
 		rows += n
 	}

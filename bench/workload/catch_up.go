@@ -27,7 +27,7 @@ const catchUpDatabase = "fed"
 // nodes of s.Bin.
 func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	dir, err := c.prepare([]string{CatchUpP99Baseline, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
 	if err != nil {
@@ -49,7 +49,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 }
 
 // catchUpRound is one round of RunCatchUp. The database is on nodes A and B, the clients use A, and
-// C gets the new replica. The methods of httpCluster number these nodes 0, 1 and 2.
+// C gets the new replica. The methods of httpCluster index these nodes as 0, 1 and 2.
 type catchUpRound struct {
 	config  *Config
 	cluster *httpCluster
@@ -122,7 +122,7 @@ func (r *catchUpRound) addReplica(betweenChecks func() error) (time.Duration, er
 			break
 		}
 		if time.Since(began) > requestTimeout {
-			err = errors.New("waited in vain until node C has the orders")
+			err = errors.New("timed out waiting for node C to receive the orders")
 		}
 	}
 	return time.Since(began), err

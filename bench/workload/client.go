@@ -150,7 +150,7 @@ func (c *client) readResponse() (int, error) {
 		return 0, err
 	}
 	if len(line) < len("HTTP/1.1 200") || !bytes.HasPrefix(line, []byte("HTTP/1.1 ")) {
-		return 0, fmt.Errorf("answer begins with %.40q", line)
+		return 0, fmt.Errorf("malformed status line %.40q", line)
 	}
 	status, err := strconv.Atoi(string(line[9:12]))
 	if err != nil {
@@ -164,7 +164,7 @@ func (c *client) readResponse() (int, error) {
 		err = c.discardChunks()
 	case status == 204 || status == 304:
 	case length < 0:
-		err = errors.New("answer says neither its length nor that it comes in chunks")
+		err = errors.New("response must have a Content-Length or be chunked")
 	default:
 		_, err = c.in.Discard(length)
 	}

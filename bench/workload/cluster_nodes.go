@@ -20,7 +20,7 @@ const replicatedName = "replicated"
 // sessions of the Go client; any other subject uses this package's HTTP client.
 func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	return RunCluster(c, subject, func(dir string, orders OrderGenerator) (Cluster, error) {
 		cluster := &httpCluster{server: s, dir: dir, orders: orders}
@@ -112,8 +112,8 @@ func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
 
 // Writer returns a write function with its own connection to the first node. The function stores an
 // order or, for raft/32 and raft/256, creates a compare-exchange value; "index=0" requires that its
-// key does not exist yet. Each request carries an ID that would make a retry safe, as do the
-// requests that the drivers of the compared products send.
+// key does not exist yet. Each request carries an ID that would make a retry safe, as with the
+// drivers of the compared products.
 func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	c, err := h.connect(0, replicatedName)
 	switch {
@@ -134,8 +134,8 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 // "?", or empty.
 //
 // A write ID has the form WRITER/NUMBER, and the server rejects a number that is lower than the
-// writer's previous one. Here the writer is the memory address of c and the number is order, so
-// order numbers must increase on each connection.
+// writer's previous one. Here the writer is the memory address of c and the number is the order's,
+// so order numbers must increase on each connection.
 func (c *httpConn) putRetryable(order uint64, query string) error {
 	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
@@ -172,11 +172,11 @@ func (h *httpCluster) Close() (err error) {
 }
 
 // WaitUntil polls cond until it returns true, for at most two minutes. The error for a timeout
-// includes description, which states the condition.
+// includes the description of the condition.
 func WaitUntil(description string, cond func() bool) error {
 	for began := time.Now(); !cond(); <-time.After(pollInterval) {
 		if time.Since(began) > requestTimeout {
-			return fmt.Errorf("waited in vain until %s", description)
+			return fmt.Errorf("timed out waiting until %s", description)
 		}
 	}
 	return nil
@@ -197,7 +197,7 @@ func (s sessionCluster) Writer(workload string) (func(uint64) error, error) {
 	return func(key uint64) error {
 		_, ok, err := goclient.PutValue(context.Background(), s.store, goclient.Value[string]{Key: "keys/" + strconv.FormatUint(key, 10), Value: RaftValue})
 		if err == nil && !ok {
-			err = errors.New("a new key exists")
+			err = errors.New("the key to create already exists")
 		}
 		return err
 	}, nil

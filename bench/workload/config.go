@@ -38,7 +38,7 @@ func Flags(set *flag.FlagSet) *Config {
 	return c
 }
 
-// validate rejects workload names that are not in known, and fills in defaults.
+// validate rejects unknown workload names, and fills in defaults.
 func (c *Config) validate(known []string) error {
 	for _, name := range c.Only {
 		if !slices.Contains(known, name) {
@@ -88,8 +88,8 @@ func (c *Config) idleTime() time.Duration {
 func (c *Config) warmUp() time.Duration { return c.duration() / 5 }
 
 // prepare creates a temporary data directory on the disk to measure, and prints a description of
-// the machine. It rejects workloads that are not in known, and in-memory file systems, on which
-// nothing is durable.
+// the machine. It rejects unknown workloads, and in-memory file systems, on which nothing is
+// durable.
 func (c *Config) prepare(known []string) (dir string, err error) {
 	if err := c.validate(known); err != nil {
 		return "", err

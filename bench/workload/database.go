@@ -33,7 +33,7 @@ type Conn interface {
 	Patch(orders []uint64) error
 	// Load stores count new orders, numbered from first, with the system's fastest bulk method.
 	Load(first, count uint64) error
-	// Find queries the first 25 orders that have the same company as order.
+	// Find queries the first 25 orders of the given order's company.
 	Find(order uint64) error
 	// Group queries the number of orders per company.
 	Group() error
@@ -44,8 +44,8 @@ type Conn interface {
 type IndexedDatabase interface {
 	Database
 	// CreateIndex creates an index on a field of the orders, and waits until all orders are
-	// indexed. It uses the way that takes a user the least effort: in Rookery, a query that creates
-	// an auto-index.
+	// indexed. It uses the method that is easiest for a user: in Rookery, a query that creates an
+	// auto-index.
 	CreateIndex(field string) error
 	// DefineIndex creates a user-defined index on a field. The new index is separate from any
 	// existing index.

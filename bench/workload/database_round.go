@@ -159,8 +159,8 @@ func (r *databaseRound) measureRequests() error {
 }
 
 // measureRate returns the throughput in orders per second of the given number of clients, each with
-// its own connection. newStep returns the step of client number g: a function that sends one
-// request, which handles ordersPerStep orders.
+// its own connection. newStep returns the step of client g: a function that sends one request,
+// which handles ordersPerStep orders.
 func (r *databaseRound) measureRate(clients, ordersPerStep int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.withConns(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ordersPerStep }, nil)

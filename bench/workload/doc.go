@@ -17,7 +17,7 @@
 //     that clients send during a measurement.
 //   - A round measures each selected workload once. A Result is the median of the rounds.
 //   - A step is the function that each goroutine of a timed loop calls repeatedly, for example to
-//     send one request. The parameter g is the number of that goroutine. See measure and
+//     send one request. The parameter g is the index of that goroutine. See measure and
 //     runOpenLoop.
 //
 // A seed fixes all random choices. Puts, reads and requests run for a fixed time; bulk loads and

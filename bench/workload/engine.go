@@ -15,10 +15,10 @@ type Engine interface {
 	// Commit stores rows atomically and durably: once it returns, they survive a power cut. The
 	// caller keeps ownership of rows.
 	Commit(rows []Row) error
-	// Get opens a snapshot, passes the value of key to the function found without copying it, and
-	// closes the snapshot.
+	// Get opens a snapshot, passes the value of key to the callback without copying it, and closes
+	// the snapshot.
 	Get(key []byte, found func(value []byte)) error
-	// Scan passes every row of one snapshot to the function each, in key order.
+	// Scan passes every row of one snapshot to the callback, in key order.
 	Scan(each func(key, value []byte)) error
 	// Settle flushes pending writes to the data files, so that the bytes written and the size of
 	// the files can be measured.

@@ -80,10 +80,10 @@ type etlRound struct {
 }
 
 // runETLRounds runs the rounds of an ETL benchmark. In each round, it starts a source server, loads
-// the orders into it, and calls measureRound. known lists the workloads that c.Only may name.
+// the orders into it, and calls measureRound. c.Only may name only the known workloads.
 func runETLRounds(c *Config, subject string, s Server, known []string, measureRound func(*etlRound) error) ([]Result, error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	dir, err := c.prepare(known)
 	if err != nil {
@@ -265,7 +265,7 @@ func (r *etlRound) measureClientLatency(destination *process) error {
 		func() error { return deleteTask() },
 	} {
 		if err := action(); err != nil {
-			return fmt.Errorf("clients beside a task: %w", err)
+			return fmt.Errorf("client load during an ETL task: %w", err)
 		}
 	}
 	r.results.add(ETLP99Baseline, "µs", float64(baseline.percentile(99).Microseconds()))

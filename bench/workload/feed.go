@@ -23,7 +23,7 @@ type Feed interface {
 	// Load stores the orders 1 to count.
 	Load(count uint64) error
 	// Read reads count orders from the beginning, and passes the field No (the order number) of
-	// every order to the function each. If decode is set, it first decodes the order into an Order.
+	// every order to the callback. If decode is set, it first decodes the order into an Order.
 	Read(count uint64, decode bool, each func(no string)) error
 	Close() error
 }
@@ -95,14 +95,14 @@ func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err 
 	marks[0] = time.Now()
 	err = feed.Read(count, decode, func(no string) {
 		if received++; (parseOrderNumber(no) != received || received > count) && sequenceErr == nil {
-			sequenceErr = fmt.Errorf("order %q came in place %d of %d", no, received, count)
+			sequenceErr = fmt.Errorf("order %q arrived at position %d of %d", no, received, count)
 		}
 		if received <= count && received%(count/10) == 0 {
 			marks[received/(count/10)] = time.Now()
 		}
 	})
 	if err == nil && received < count {
-		err = fmt.Errorf("%d of %d orders came", received, count)
+		err = fmt.Errorf("received only %d of %d orders", received, count)
 	}
 	return marks, errors.Join(err, sequenceErr)
 }

@@ -23,7 +23,7 @@ func (g Growth) sizes() (sizes []uint64) {
 // growthBatchOrders is the maximum number of orders in one bulk insert of RunGrowth.
 const growthBatchOrders = 1_000_000
 
-// growthWorkloads lists the workloads that are measured at each size. The method grow lists their
+// growthWorkloads lists the workloads that are measured at each size. The grow method lists their
 // steps in the same order.
 var growthWorkloads = []string{HTTPPut32, HTTPGet32, HTTPFind32}
 
@@ -61,7 +61,7 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 func (r *databaseRound) grow(sizes []uint64) error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok {
-		return fmt.Errorf("this database finds nothing by its fields")
+		return fmt.Errorf("the database must support queries by field")
 	}
 	initialRates := map[string]float64{}
 	for _, size := range sizes {
@@ -95,7 +95,7 @@ func (r *databaseRound) grow(sizes []uint64) error {
 	return nil
 }
 
-// loadToSize stores orders until the database has size of them.
+// loadToSize stores orders until the database reaches the given size.
 func (r *databaseRound) loadToSize(size uint64) error {
 	for r.nextOrder.Load() < size {
 		began := time.Now()

@@ -49,10 +49,10 @@ func RunHTTPGrowth(c *Config, subject string, s Server, growth Growth) ([]Result
 
 func (s Server) validate() error {
 	if (s.URL == "") == (s.Bin == "") {
-		return errors.New("give either -url of a running server or -bin of a program to start")
+		return errors.New("exactly one of -url (a running server) and -bin (a program to start) is required")
 	}
 	if s.Secured && s.Followers || (s.Secured || s.Followers) && s.Bin == "" {
-		return errors.New("give either -secured or -followers, and -bin with them")
+		return errors.New("-secured and -followers require -bin, and cannot be combined")
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (d *httpDatabase) PatchAll() error {
 // runOperation starts an operation with a request to d.base+path, and polls its state until it has
 // finished.
 func (d *httpDatabase) runOperation(method, path, body string) error {
-	var started struct{ OperationId int64 } //nolint:revive // as the protocol has it
+	var started struct{ OperationId int64 } //nolint:revive // the protocol's spelling
 	if err := d.doJSON(method, path, body, &started); err != nil {
 		return err
 	}

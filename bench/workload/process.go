@@ -59,10 +59,10 @@ func startServer(s Server, dir string) (*process, error) {
 	case p.url = <-address:
 		return p, nil
 	case <-p.done:
-		return nil, fmt.Errorf("%s ended before it said its address: %w", s.Bin, p.err)
+		return nil, fmt.Errorf("%s exited before printing its address: %w", s.Bin, p.err)
 	case <-time.After(startTimeout):
 		p.stop()
-		return nil, errors.New("the server did not say its address")
+		return nil, errors.New("timed out waiting for the server to print its address")
 	}
 }
 

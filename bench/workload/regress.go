@@ -73,7 +73,7 @@ func comparePairs(budget time.Duration, now func() time.Time, run func(isBase bo
 		}
 		for i, r := range pairResults[0] {
 			if r.Unit != "1/s" {
-				return nil, fmt.Errorf("-only: %s is no rate", r.Name)
+				return nil, fmt.Errorf("-only: %s is not a throughput workload", r.Name)
 			}
 			ratios.add(r.Name, "x", r.Value/pairResults[1][i].Value)
 		}

@@ -154,7 +154,7 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 		case <-w.done:
 			return fmt.Errorf("a worker failed: %w", w.cause())
 		case <-timeout:
-			return fmt.Errorf("waited in vain for the workers, at %d of %d", count.Load(), want)
+			return fmt.Errorf("timed out waiting for the workers, at %d of %d", count.Load(), want)
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func subscriptionWorkloads() (names []string) {
 // client.
 func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	dir, err := c.prepare(subscriptionWorkloads())
 	if err != nil {
@@ -130,8 +130,8 @@ func (s *subscriptionFixture) measureLatency() error {
 	return nil
 }
 
-// addDelays records the median and the 99th percentile of the delays from from[i] to until[i]. A
-// negative delay counts as 0.
+// addDelays records the median and the 99th percentile of the delays until[i] - from[i]. A negative
+// delay counts as 0.
 func (s *subscriptionFixture) addDelays(medianName, p99Name string, from, until []time.Time) {
 	delays := latencies{byGoroutine: make([][]time.Duration, 1)}
 	for i := range from {

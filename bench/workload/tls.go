@@ -27,7 +27,7 @@ const (
 // RunTLS measures one server, alternating between its https port and its http port.
 func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if s.Bin == "" {
-		return nil, errors.New("give -bin of the program to start")
+		return nil, errors.New("-bin must name the program to start")
 	}
 	dir, err := c.prepare([]string{HTTPGet32, HTTPPut32, HandshakeFull, HandshakeResumed})
 	if err != nil {

@@ -180,7 +180,7 @@ func (e *fullEngine) Recover(_ string, fill func(func([]Row) error) error) (int6
 func runShort(t *testing.T, e Engine, wanted ...string) []string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("measures for some seconds")
+		t.Skip("takes several seconds")
 	}
 	c := &Config{Dir: t.TempDir(), Short: true, Only: wanted}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {

@@ -137,8 +137,7 @@ func TestMask_HidesOrder(t *testing.T) {
 }
 
 // Masked IDs of different collections have the same length, and no prefix that reveals the
-// collection. The test samples the character at index 3, because the leading digits are not
-// uniformly distributed.
+// collection.
 func TestMask_HidesCollection(t *testing.T) {
 	r := newTestRing(t, 1)
 	for _, idFormat := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
@@ -148,6 +147,7 @@ func TestMask_HidesCollection(t *testing.T) {
 			if len(text) != 44 {
 				t.Fatalf("%q: %d characters, want 44", text, len(text))
 			}
+			// Sample index 3, because the leading digits are not uniformly distributed.
 			charCounts[text[3]]++
 		}
 		if len(charCounts) != 58 {

@@ -60,7 +60,7 @@ func (b Builder) Select(columns ...Column) Builder {
 	return b
 }
 
-// Distinct removes results whose columns equal those of an earlier result. It requires
+// Distinct removes results with the same column values as an earlier result. It requires
 // [Builder.Select].
 func (b Builder) Distinct() Builder {
 	b.distinct = true

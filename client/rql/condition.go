@@ -44,7 +44,7 @@ func Exact(c Condition) Condition {
 
 func (c Condition) writeStandalone(w *writer) { c.write(w, "") }
 
-// write writes c as an operand of the operator outer, which is empty at the top level. It omits the
+// write writes c as an operand of the outer operator, which is empty at the top level. It omits the
 // parentheses if the operators are equal, so a chain that was built in a loop does not nest.
 func (c Condition) write(w *writer, outer string) {
 	if c.operator == "" {

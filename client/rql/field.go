@@ -10,8 +10,8 @@ import "strings"
 type Expression struct{ fragment fragment }
 
 // Field returns the field at the given path, such as "Name", "ShipTo.City" or "Lines[].Product".
-// The names are those in the JSON document, and are case-sensitive. For a name that contains a dot,
-// use [Property].
+// The names are spelled as in the JSON document, and are case-sensitive. For a name that contains a
+// dot, use [Property].
 func Field(path string) Expression { return Expression{join(rejectIDField(path), quotedName(path))} }
 
 // Property is like [Field] but takes the path as a list of names, each of which is used literally:

@@ -110,7 +110,7 @@ func runEngine(args []string) error {
 	return workload.Print(os.Stdout, results, config.JSON)
 }
 
-// runServerWorkload runs the subcommand name, which measures a server by calling measure. The
+// runServerWorkload runs the named subcommand, which measures a server by calling measure. The
 // string that measure receives is the server's name in the results.
 func runServerWorkload(name string, measure func(*workload.Config, string, workload.Server) ([]workload.Result, error), args []string) error {
 	flags := flag.NewFlagSet("rookery-bench "+name, flag.ExitOnError)
@@ -159,7 +159,7 @@ func runRegress(args []string) error {
 		return err
 	}
 	if *bin == "" || *base == "" {
-		return errors.New("give -bin and -base, the two programs to compare")
+		return errors.New("-bin and -base must name the two programs to compare")
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
 	changes, err := workload.RunRegress(config, workload.Server{Bin: *bin}, workload.Server{Bin: *base}, *duration)

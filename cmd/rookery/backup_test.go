@@ -13,8 +13,7 @@ import (
 )
 
 // This test takes a one-time backup, restores the database and a single document from it, and runs
-// the commands for schedules. The schedule "rare" is due only on February 29, so that it does not
-// start by itself. Finally, a restore from a damaged backup must name the damaged file.
+// the commands for schedules. Finally, a restore from a damaged backup must name the damaged file.
 func TestBackup_CreatesAndRestores(t *testing.T) {
 	t.Parallel()
 	databaseURL, folder := clitest.StartSample(t), t.TempDir()
@@ -45,6 +44,7 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	wantOutput("Ash", "query", databaseURL, "from Herons")
 
 	scheduled := t.TempDir()
+	// The schedule "rare" is due only on February 29, so that it does not start by itself.
 	schedule := []string{"backup", "schedule", databaseURL, "rare", scheduled, "--logical", "--full", "0 0 29 2 *", "--keep", "30d"}
 	wantOutput("Schedule rare created", schedule...)
 	wantOutput("add --replace", schedule...)

@@ -11,8 +11,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-// Destructive commands need --yes, and refuse to delete the last replica or a locked database. The
-// URL with an extra "p" names the database "shopp", for which commands must suggest "shop".
+// Destructive commands need --yes, and refuse to delete the last replica or a locked database.
 //
 // In this file, the arguments of expect are the exit code, text that the output must contain, the
 // command, and its arguments after the URL.
@@ -29,6 +28,7 @@ func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 	expect(1, "is locked", "database delete", "--yes")
 	expect(0, `"Name": "Ash"`, "document get", "herons/1")
 	for _, command := range []string{"database disable", "database unlock", "database stats", "healthcheck"} {
+		// The URL names the misspelled database "shopp".
 		program.ExpectAt(t, url+"p")(1, `did you mean "shop"?`, command)
 	}
 	expect(0, "unlocked", "database unlock")
@@ -37,9 +37,7 @@ func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 }
 
 // A command that changes one part of a configuration keeps the rest. Revisions are numbered from
-// the newest, so revision 1 of a deleted document is the deletion. The patch script with the long
-// loop at first exceeds the limit on its execution steps (Patching.MaxStepsForScript), because the
-// raised limit takes effect only when the database is reloaded.
+// the newest, so revision 1 of a deleted document is the deletion.
 func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	t.Parallel()
 	expect := program.ExpectAt(t, clitest.StartSample(t))
@@ -53,6 +51,7 @@ func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	expect(0, "restored", "revision restore", "herons/1", "2")
 	expect(0, "Ash", "document get", "herons/1")
 
+	// This script exceeds Patching.MaxStepsForScript until a reload applies the raised limit.
 	const loop = "for (let i = 0; i < 30000; i++) this.N = i"
 	expect(2, "is not an integer", "settings set", "Patching.MaxStepsForScript", "many")
 	expect(0, "saved", "settings set", "patching.maxstepsforscript", "100000")
@@ -104,9 +103,8 @@ func TestOperation_CancelsOperationAndKillsQuery(t *testing.T) {
 	<-done
 }
 
-// The map throws for herons/2, which gives the index an error to list. A delete that also names the
-// missing index "None" must delete nothing. The output of "index show" is valid input for "index
-// put".
+// The map throws for herons/2, which gives the index an error to list. The output of "index show"
+// is valid input for "index put".
 func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)
@@ -146,6 +144,7 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 		t.Errorf("index show printed %s, want the map as it was written", definition)
 	}
 	expectOutput("", "", "index Herons/ByWeight reset", "reset", "Herons/ByWeight")
+	// A delete that also names the missing index "None" must delete nothing.
 	expectError("", "None", "delete", "Herons/ByWeight", "None")
 	expectOutput("", "", "index Herons/ByWeight deleted", "delete", "Herons/ByWeight")
 	expectError("", "Herons/ByWeight", "show", "Herons/ByWeight")

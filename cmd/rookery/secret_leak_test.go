@@ -129,8 +129,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 
 // The test gives a node secrets that contain the canary. It then searches the output of commands,
 // the responses of the API, the traffic watch (the live feed of requests) and all files of the
-// node. The request for "/?last" is a marker: the traffic watch is read until that request appears
-// in it.
+// node.
 func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 	tiertest.Medium(t)
 	fixture := &securedFixture{t: t, dir: t.TempDir()}
@@ -195,6 +194,7 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 			fixture.assertNoCanary(r.Path, fmt.Append(nil, err))
 		}
 	}
+	// This request is a marker: read the traffic watch until it appears.
 	fixture.request(ctx, true, "GET", "/?last", "")
 	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); fixture.assertNoCanary("the traffic watch", text) {
 		_, text, err = watch.Read(ctx)

@@ -98,8 +98,8 @@ func isForbiddenModule(imported string) bool {
 	return strings.Contains(first, ".") && !inModule && !isInPackageTree(imported, allowedModules)
 }
 
-// fixIfForbidden checks a use of the identifier name from the package at importPath, in a file of
-// the package importer. It returns advice on what to use instead, or "" if the use is allowed.
+// fixIfForbidden checks a use of the named identifier from the package at importPath, in a file of
+// the importing package. It returns advice on what to use instead, or "" if the use is allowed.
 func fixIfForbidden(importer, importPath, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {

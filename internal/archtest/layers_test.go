@@ -54,7 +54,7 @@ func packageDir(name string) string {
 
 // upwardImports returns a message for each import from a layer above the importing package, and for
 // each package of internal that is in no layer. No line in layers.txt can allow these. Imports in
-// _test.go files are exempt, but those of test helper packages, such as storagetest, are not.
+// _test.go files are exempt, but imports in test helper packages, such as storagetest, are not.
 func upwardImports(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
@@ -134,7 +134,7 @@ func (d forbiddenDeps) violations(files []sourceFile) []string {
 }
 
 // transitiveImports returns every package that importer imports, directly or transitively, each
-// with a shortest import chain that leads to it. The result also has importer itself.
+// with a shortest import chain that leads to it. The result also contains importer itself.
 func transitiveImports(imports map[string][]string, importer string) map[string][]string {
 	chains := map[string][]string{importer: {importer}}
 	for queue := []string{importer}; len(queue) > 0; queue = queue[1:] {
@@ -148,8 +148,8 @@ func transitiveImports(imports map[string][]string, importer string) map[string]
 	return chains
 }
 
-// allows reports whether the package importer may import the package imported. If fromTestFile is
-// set, the import is in a test file, which may import more; see allowedInTests.
+// allows reports whether the rules permit the given import. If fromTestFile is set, the import is
+// in a test file, which may import more; see allowedInTests.
 func (r importRules) allows(importer, imported string, fromTestFile bool) bool {
 	if slices.Contains(alwaysAllowed, imported) || importer == imported || fromTestFile && allowedInTests(importer, imported) {
 		return true
@@ -163,11 +163,10 @@ func (r importRules) allows(importer, imported string, fromTestFile bool) bool {
 	return false
 }
 
-// allowedInTests reports whether a test file of importer may import the package imported even
-// though layers.txt does not list it. Tests may import test helper packages (see isTestPackage),
-// internal/base/vfs with its simulated file systems, and the root package, which embeds a whole
-// server. They may also import the subpackages of their own package, so that one suite can run
-// against all of them.
+// allowedInTests reports whether a test file may make the given import even though layers.txt does
+// not list it. Tests may import test helper packages (see isTestPackage), internal/base/vfs with
+// its simulated file systems, and the root package, which embeds a whole server. They may also
+// import the subpackages of their own package, so that one suite can run against all of them.
 func allowedInTests(importer, imported string) bool {
 	return isTestPackage(imported) || imported == "." || isInPackageTree(imported, []string{"internal/base/vfs", importer})
 }

@@ -50,7 +50,7 @@ func TestFiles_HaveNoMachineSpecificPaths(t *testing.T) {
 			continue
 		}
 		for _, line := range machineSpecificLines(text) {
-			t.Errorf("%s has a machine-specific path or URL: %.200s", name, line)
+			t.Errorf("%s contains a machine-specific path or URL: %.200s", name, line)
 		}
 	}
 }

@@ -63,7 +63,7 @@ type Options struct {
 	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
 	NodeURL string // URL of a node that has no log yet; may be empty until a SetNodeURL command
 
-	Encryption values.Encryption // encrypts (seals) what the value store holds for encrypted databases
+	Encryption values.Encryption // encrypts (seals) the stored values of encrypted databases
 
 	CommandBytesMax int // size limit of one command; 0 means 128 MiB
 	SnapshotEvery   int // entries applied between snapshots; 0 means 1,024

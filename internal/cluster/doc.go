@@ -6,7 +6,7 @@
 //	state   the replicated state, and the pure function that applies a command to it
 //	values  compare-exchange values, identities and cluster-wide transactions, stored on disk
 //
-// Start at Cluster.Propose (cluster.go), which submits a command, and at state.Apply, which defines
+// Start at Cluster.Propose (propose.go), which submits a command, and at state.Apply, which defines
 // what each command does.
 //
 // Every change is a state.Command. Propose adds the time and the random IDs that the command needs,

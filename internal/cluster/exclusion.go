@@ -16,7 +16,7 @@ import (
 
 // A node is excluded when its cluster refuses its connections. An excluded node accepts no writes
 // (ADR 0110), because they would reach no other node, and would be lost when the operator repairs
-// the node: the repair takes the files of its databases out of use.
+// the node: the repair sets its database files aside.
 //
 // A refusal is conclusive if its cause can only be on the side of the refused node: that node's
 // data directory is a copy (see incarnations.go), the node was removed, it was left out of a
@@ -207,7 +207,7 @@ func removedRefusal(tag string) *transport.RefusedError {
 // saveRefusals stores the refusals whenever they change, so that an excluded node is still excluded
 // after a restart, and logs when the exclusion begins and ends. While the node is excluded, it also
 // watches the State, because a change there can end the exclusion (see excludingRefusal). The
-// parameter saved holds the refusals that are already stored. saveRefusals returns when ctx ends.
+// caller passes the refusals that are already stored. saveRefusals returns when ctx ends.
 func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	wasExcluded := false
 	for {

@@ -33,7 +33,7 @@ func hasDatabase(c *cluster.Cluster, name string) bool {
 
 // A command that was rejected on a full disk does not take effect when space becomes available,
 // either in the running node or after a restart. The Raft loop gets no ticks here, so the node must
-// recover from the full disk without them. (SetSizeBytesMax(0) removes the disk's limit.)
+// recover from the full disk without them.
 func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 	t.Parallel()
 	tiertest.MediumUnderRace(t)
@@ -83,6 +83,7 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 	// because a database counts until its deletion is confirmed.
 	propose(t, c, state.DeleteDatabases{Names: []string{"db1"}, HardDelete: true})
 	check("after a deletion", 0)
+	// Remove the disk's size limit.
 	disk.SetSizeBytesMax(0)
 	propose(t, c, state.CreateDatabase{Name: "later"})
 	check("with free space again", 1)
@@ -182,7 +183,7 @@ func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 
 // If the first attempt may have reached other nodes, a second attempt that finds no leader must not
 // report that nothing was changed. The first attempt is uncertain because the leader's disk is
-// full; the leader is then partitioned. For the 7 ms in the timeout, see testCluster.changeMembers.
+// full; the leader is then partitioned.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {
@@ -194,6 +195,7 @@ func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 			leader.disk.SetSizeBytesMax(0)
 		})
 		defer partition.Stop()
+		// For the 7 ms in the timeout, see testCluster.changeMembers.
 		ctx, cancel := context.WithTimeout(tc.t.Context(), 2*time.Second+7*time.Millisecond)
 		defer cancel()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}

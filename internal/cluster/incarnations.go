@@ -142,7 +142,7 @@ func copyRefusal(from transport.Identity) *transport.RefusedError {
 	}
 }
 
-// descendsFrom reports whether the incarnations that peer lists include lastSeen, at the position
+// descendsFrom reports whether the peer's list of incarnations contains lastSeen, at the position
 // that the two sequence numbers imply. If the list is full and lastSeen is too old to be in it, the
 // peer is trusted.
 func descendsFrom(peer transport.Identity, lastSeen raftstore.Incarnation) bool {
@@ -155,7 +155,7 @@ func descendsFrom(peer transport.Identity, lastSeen raftstore.Incarnation) bool 
 }
 
 // stopIfCopy fails the Raft loop if another node refuses this one as a copy. It ignores errors
-// whose field By is empty, which mean that this node has refused the other.
+// with an empty By field, which mean that this node has refused the other.
 func (r *memberReconciler) stopIfCopy(ctx context.Context) {
 	for _, p := range r.c.endpoint.Peers() {
 		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {

@@ -180,11 +180,11 @@ func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 }
 
 // The connections of a crashed process are closed as soon as its node is back, without waiting for
-// the idle timeout. The test connects to "members" (membersService) only because every node offers
-// that service.
+// the idle timeout.
 func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		first, last := tc.nodes[0], tc.nodes[2]
+		// Any service would do; every node offers "members" (membersService).
 		conn, err := first.Dial(tc.t.Context(), last.Tag(), "members")
 		if err != nil {
 			tc.t.Fatal(err)

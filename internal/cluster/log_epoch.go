@@ -15,8 +15,8 @@ import (
 
 // A node starts as a single-node cluster. Its Raft log is replaced when it joins a cluster or is
 // removed from one; each replacement starts a new log epoch. The new log belongs to a different
-// cluster, so its indexes cannot be compared with those of the old one. Cluster.run switches from
-// one log to the next, so the rest of the code does not have to.
+// cluster, so its indexes cannot be compared with the old log's. Cluster.run switches from one log
+// to the next, so the rest of the code does not have to.
 //
 // In this file, "epoch" always means a log epoch, which is unrelated to the epochs of replicas.
 

@@ -74,8 +74,8 @@ type installedSnapshot struct {
 	term  uint64
 }
 
-// Install replaces the State and the value store with those of another node. snapshot holds only
-// the State. The contents of the value store have arrived before it, in chunks (see
+// Install replaces the State and the value store with another node's. snapshot holds only the
+// State. The contents of the value store have arrived before it, in chunks (see
 // snapshot_transfer.go).
 func (m *stateMachine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error {
 	st, err := state.DecodeState(snapshot)

@@ -220,7 +220,7 @@ func (c *Cluster) proposeUncheckedConfChange(ctx context.Context, p Proposal, ki
 	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
 }
 
-// confChange is a change of the Raft configuration.
+// confChange is a change to the Raft configuration.
 type confChange struct {
 	kind   raft.ChangeType
 	id     uint64       // the Raft ID of the node

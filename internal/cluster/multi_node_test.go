@@ -231,8 +231,7 @@ func TestPropose_RetriesSupersededEntry(t *testing.T) {
 }
 
 // Without a majority nothing is committed. Once the leader has stepped down, Propose fails with a
-// *raft.NoLeaderError, and the command never takes effect. For the 7 ms in the timeout, see
-// testCluster.changeMembers.
+// *raft.NoLeaderError, and the command never takes effect.
 func TestPropose_FailsWithoutMajority(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
@@ -240,6 +239,7 @@ func TestPropose_FailsWithoutMajority(t *testing.T) {
 		tc.network.Cut("b")
 		tc.network.Cut("c")
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
+		// For the 7 ms in the timeout, see testCluster.changeMembers.
 		ctx, cancel := context.WithTimeout(tc.t.Context(), 10*time.Second+7*time.Millisecond)
 		defer cancel()
 		_, err := tc.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})

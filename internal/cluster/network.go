@@ -18,7 +18,7 @@ import (
 const (
 	joinService    = "join"    // a cluster adopts a node, or notifies it of its removal
 	membersService = "members" // a membership change that is forwarded to the leader
-	// the leader sends a snapshot to a node that lacks entries that were compacted away
+	// the leader sends a snapshot to a node whose missing entries have been compacted
 	snapshotService = "snapshot"
 )
 
@@ -106,7 +106,7 @@ func (c *Cluster) Dial(ctx context.Context, tag, service string) (*transport.Con
 }
 
 // NextHandshake returns a channel that is closed at the next handshake, in either direction, with
-// the node that has the given tag. It returns nil for an unknown node.
+// the node with the given tag. It returns nil for an unknown node.
 func (c *Cluster) NextHandshake(tag string) <-chan struct{} {
 	node, ok := c.State().Node(tag)
 	if !ok || c.endpoint == nil {
@@ -224,8 +224,8 @@ func (c *Cluster) jsonService(handle func(ctx context.Context, request []byte) (
 	}
 }
 
-// roundTrip sends a JSON request over conn, decodes the response into response, and closes conn. If
-// the other node responds with an error, roundTrip returns it as a *RemoteError.
+// roundTrip sends a JSON request over conn, decodes the response, and closes conn. If the other
+// node responds with an error, roundTrip returns it as a *RemoteError.
 func roundTrip(ctx context.Context, conn *transport.Conn, request, response any) error {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()

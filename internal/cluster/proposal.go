@@ -46,7 +46,7 @@ type envelope[C any] struct {
 	Command C
 }
 
-// commandHeader holds the fields that all commands have.
+// commandHeader holds the fields common to all commands.
 type commandHeader struct {
 	Type      string
 	Version   int

@@ -27,8 +27,8 @@ const (
 // noon is the current time of all tests that use a fixed clock.
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
-// fullSubscription, and the three similar variables below, are parts of exampleCommands. They are
-// full in that their fields have nonzero values, so that a round trip shows a field that is lost.
+// fullSubscription, and the three similar variables below, are parts of exampleCommands. Their
+// fields are nonzero, so that a round trip reveals any lost field.
 var fullSubscription = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
 	Deletes: true, OrderBy: "Key", VisibilityTimeout: time.Second, Retries: 3, RetryAfter: time.Minute, RetryAfterMax: time.Hour, Delayed: true,
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
@@ -259,7 +259,7 @@ func TestApply_IsDeterministic(t *testing.T) {
 				t.Fatal(err)
 			}
 			if reencoded := state.AppendState(nil, decoded); !bytes.Equal(reencoded, stored) {
-				t.Fatalf("a State does not survive writing and reading:\n%s\n%s", stored, reencoded)
+				t.Fatalf("State changed in an encoding round trip:\n%s\n%s", stored, reencoded)
 			}
 			wantSameRecords(t, inMemory, decoded)
 		}

@@ -77,9 +77,9 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 	}
 }
 
-// isNotAppended reports whether err is, or wraps, an error with which this node fails to append to
-// the log: its disk is full, or its Raft loop is closed or has failed. Such an error says nothing
-// about earlier attempts.
+// isNotAppended reports whether err is, or wraps, a failure of this node to append to the log: its
+// disk is full, or its Raft loop is closed or has failed. Such an error says nothing about earlier
+// attempts.
 func isNotAppended(err error) bool {
 	_, full := errors.AsType[*storage.DiskFullError](err)
 	_, closed := errors.AsType[*ClosedError](err)

@@ -54,8 +54,6 @@ func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 //
 // All names and values contain the constant marker, which the test searches for on the disk. Names
 // recur with different capitalization, because sealed names must still match case-insensitively.
-// The put of "/Second" is the fifth command after the first transaction, and so has the log index
-// first.Index+5.
 func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	t.Parallel()
 	const marker = "superman"
@@ -93,6 +91,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	}
 
 	want := fmt.Sprintf("rvn-atomic/superman/d %d {\"Object\":{\"Id\":\"superman/d\"}}\nsuperman/Second %d {\"Object\":2,\"@metadata\":{\"a\":\"superman\"}}\nsuperman| 9\n",
+		// The put of "/Second" is the fifth command after the first transaction.
 		first.Index, first.Index+5)
 	pending := fmt.Sprintf("%d: superman/D{\"of\":\"superman/D\"} superman/gone\n", first.Index)
 	for range 2 {

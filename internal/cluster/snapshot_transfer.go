@@ -55,7 +55,7 @@ func (c *Cluster) sendSnapshot(ctx context.Context, raftID uint64, valueSnapshot
 	}
 	kind, text, err := conn.Receive()
 	if err == nil && kind != responseKind {
-		err = fmt.Errorf("it was refused: %s", text)
+		err = fmt.Errorf("the peer refused the snapshot: %s", text)
 	}
 	return err
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// documentWrite returns a put of a small document. The parameter guard is the log index at which
-// the document's atomic guard must have been written last (see values.GuardPrefix); 0 means that
-// the atomic guard must not exist.
+// documentWrite returns a put of a small document. The document's atomic guard must have been last
+// written at the given log index (see values.GuardPrefix); 0 means that the atomic guard must not
+// exist.
 func documentWrite(id string, guard uint64) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Guard: guard, Document: json.RawMessage(`{"of":` + fmt.Sprintf("%q", id) + `}`)}
 }
@@ -128,7 +128,6 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 	}
 }
 
-// A document ID of 502 bytes is too long, because the key of its atomic guard would have 513.
 func TestTransaction_RejectsInvalidCommands(t *testing.T) {
 	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
@@ -143,6 +142,7 @@ func TestTransaction_RejectsInvalidCommands(t *testing.T) {
 	wantError("twice", values.Transaction{Documents: []values.DocumentWrite{documentWrite("a", 0), documentWrite("A", 0)}})
 	wantError("twice", values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "a"}, {Key: "A"}}})
 	wantError("the limit is 512", values.Transaction{Exchanges: []values.ExchangeWrite{{Key: strings.Repeat("k", 513)}}})
+	// A document ID of 502 bytes is too long, because the key of its atomic guard would have 513.
 	wantError("the limit is 512", values.Transaction{Documents: []values.DocumentWrite{documentWrite(strings.Repeat("d", 502), 0)}})
 	wantError("You cannot manipulate the atomic guard 'rvn-atomic/users/2' via the cluster-wide session",
 		values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "rvn-atomic/users/2"}}})
@@ -169,11 +169,11 @@ func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 	confirm(d.ID, "B", last, 5)
 	confirm(d.ID, "A", last-2, 2)
 	if oldest, err := c.DatabasesWithTransactions(); err != nil || len(oldest) != 1 || oldest[d.ID] != last-1 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index of the database, or an empty map if all its transactions are confirmed", oldest, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index of the database", oldest, err)
 	}
 	confirm(d.ID, "A", last, 0)
 	if oldest, err := c.DatabasesWithTransactions(); err != nil || len(oldest) != 0 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index of the database, or an empty map if all its transactions are confirmed", oldest, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want none", oldest, err)
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// ViewValues calls read with the compare-exchange values and identities of the named database, as
-// this node has applied them. They may be stale. Errors: *state.DatabaseMissingError, storage
-// errors, and the error of read.
+// ViewValues passes the read callback the compare-exchange values and identities of the named
+// database, as this node has applied them. They may be stale. Errors: *state.DatabaseMissingError,
+// storage errors, and the callback's error.
 func (c *Cluster) ViewValues(name string, read func(*values.View) error) error {
 	d, err := c.State().Find(name)
 	if err != nil {
@@ -55,8 +55,8 @@ func (c *Cluster) HasRequestResult(id string) bool { return c.valueReader.HasReq
 // CheckValues verifies the values of all databases, and yields each inconsistency.
 func (c *Cluster) CheckValues() iter.Seq[error] { return c.valueReader.Check() }
 
-// RecordValues starts to record the changes of the values of the database with the given ID, as
-// this node applies them. The caller must close the result. See values.Reader.Record.
+// RecordValues starts recording changes to the values of the database with the given ID, as this
+// node applies them. The caller must close the result. See values.Reader.Record.
 func (c *Cluster) RecordValues(id string, commitPoint func() values.CommitPoint) *values.Recorder {
 	return c.valueReader.Record(id, commitPoint)
 }

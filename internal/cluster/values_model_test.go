@@ -105,7 +105,7 @@ func (m *valueModel) apply(cmd state.Command, index uint64, at time.Time) string
 		m.identities[strings.ToLower(c.Identity)] = current
 		return fmt.Sprint([]int64{current.last})
 	}
-	panic("BUG: a command that the model does not know")
+	panic("BUG: unknown command in the model")
 }
 
 func (m *valueModel) identity(name string) modelIdentity {

@@ -47,9 +47,8 @@ func put(t testing.TB, c *cluster.Cluster, key string, index uint64, object, met
 }
 
 // newPut returns a command that puts a compare-exchange value in the database "db". index is the
-// Raft index that the current value must have, which is the index of the log entry that wrote that
-// value; 0 means that the key must not exist. object and metadata are JSON, and metadata may be
-// empty.
+// expected Raft index of the entry that wrote the current value; 0 means that the key must not
+// exist. object and metadata are JSON, and metadata may be empty.
 func newPut(t testing.TB, key string, index uint64, object, metadata string) values.PutCompareExchange {
 	t.Helper()
 	cmd, err := values.NewPutCompareExchange("db", key, index, json.RawMessage(object), json.RawMessage(metadata))
@@ -292,9 +291,7 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 }
 
 // ExpireCompareExchange deletes the values that have expired, and keeps the values whose expiration
-// time was postponed or removed. The cluster's clock is fixed at the time in the variable noon. The
-// test searches the output of formatValues for each surviving key together with the space that
-// follows it.
+// time was postponed or removed. The cluster's clock is fixed at noon.
 func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 	t.Parallel()
 	c := openWithDatabase(t, testOptions(memfs.New()))
@@ -320,6 +317,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 	expire(3)
 	expire(0)
 	got := formatValues(t, c, "db")
+	// formatValues prints a space after each key.
 	for _, key := range []string{"kept ", "later ", "moved "} {
 		if !strings.Contains(got, key) {
 			t.Errorf("key %swas deleted before it expired; values: %s", key, got)
@@ -341,9 +339,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 }
 
 // The values of a deleted database are purged, even if it is recreated at once and the purge takes
-// several storage transactions. One transaction deletes up to 1,024 rows. The purge runs in the
-// background; the test waits for it by proposing SetDisabled commands, which do not affect the
-// values.
+// several storage transactions. One transaction deletes up to 1,024 rows.
 func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	t.Parallel()
 	tiertest.MediumUnderRace(t)
@@ -383,6 +379,7 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	}
 	c = mustOpen(t, o) // resumes the purge
 	for c.HasDroppedValues() {
+		// Wait for the background purge with commands that do not affect the values.
 		propose(t, c, state.SetDisabled{Names: []string{"db"}})
 	}
 	if got := c.CountCompareExchangeRows(); got != 0 {

@@ -18,10 +18,10 @@ type Item struct {
 	Try              int    // the number of the delivery attempt; 0 if the server sent none
 	Deleted          bool
 	IsProjection     bool
-	IsRevisionPair   bool // the item has only Previous and Current, two revisions of a document
+	IsRevisionPair   bool // the item contains only Previous and Current, two revisions of a document
 
-	// The bytes i.JSON[metaBegin:metaEnd] are the @metadata property and one adjacent comma, if it
-	// has any.
+	// The bytes i.JSON[metaBegin:metaEnd] are the @metadata property and one adjacent comma, if
+	// there is one.
 	metaBegin, metaEnd int
 }
 

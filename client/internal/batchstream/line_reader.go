@@ -28,16 +28,15 @@ type LineReader struct {
 	reads *atomic.Int64
 
 	rest     []byte // data read but not yet returned; new data is read into the spare capacity
-	searched int    // length of the prefix of rest known to have no newline
+	searched int    // length of the prefix of rest known to contain no newline
 	// chunkBytes is the minimum size of the last buffer, and doubles with each new buffer up to
 	// chunkBytesMax. A buffer is made larger than this if a long line requires it.
 	chunkBytes int
 	err        error
 }
 
-// NewLineReader returns a LineReader that reads from the given stream. It increments the counter
-// reads whenever data arrives, so that another goroutine can detect a stream that has fallen
-// silent.
+// NewLineReader returns a LineReader that reads from the given stream. It increments *reads
+// whenever data arrives, so that another goroutine can detect a stream that has fallen silent.
 func NewLineReader(in io.Reader, reads *atomic.Int64) *LineReader {
 	return &LineReader{in: in, reads: reads}
 }

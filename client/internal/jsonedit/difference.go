@@ -12,10 +12,10 @@ type Difference struct {
 	Old, New json.RawMessage // Old is nil for an added value, New for a removed one
 }
 
-// Differences returns the differences between before and after. Objects are compared member by
+// Differences returns the differences between two JSON texts. Objects are compared member by
 // member, regardless of order, and arrays element by element. Numbers are compared by their text.
-// Within each object, changed and removed members are listed in the order that they have in before,
-// followed by the added members.
+// Within each object, changed and removed members are listed in their original order, followed by
+// the added members.
 func Differences(before, after []byte) ([]Difference, error) {
 	return appendDifferences(nil, "", before, after)
 }
@@ -84,7 +84,7 @@ func appendArrayDifferences(diffs []Difference, path string, before, after json.
 	return diffs, nil
 }
 
-// joinPath returns the path of the member name in the object at path.
+// joinPath returns the path of the named member in the object at path.
 func joinPath(path, name string) string {
 	if path == "" {
 		return name

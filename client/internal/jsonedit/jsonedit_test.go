@@ -118,7 +118,7 @@ func TestOverlay_InvariantsHoldForGeneratedObjects(t *testing.T) {
 }
 
 // addMissingMembers returns original plus the members of extra that original lacks. That is the
-// expected result of Overlay when before and after both equal extra.
+// expected result of Overlay when oldDoc and newDoc both equal extra.
 func addMissingMembers(t *rapid.T, original, extra []byte) map[string]json.RawMessage {
 	var result, extraMembers map[string]json.RawMessage
 	if json.Unmarshal(original, &result) != nil || json.Unmarshal(extra, &extraMembers) != nil {

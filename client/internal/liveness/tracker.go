@@ -1,5 +1,5 @@
-// Package liveness remembers when each node has last responded, and lets concurrent requests share
-// one probe of a node that may have stopped responding. A probe is a check, supplied by the caller,
+// Package liveness remembers when each node last responded, and lets concurrent requests share one
+// probe of a node that may have stopped responding. A probe is a check, supplied by the caller,
 // that sends a cheap request to find out whether the node still responds. The package starts no
 // goroutines.
 package liveness

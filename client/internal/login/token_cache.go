@@ -190,7 +190,7 @@ func (c *TokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 		}
 		var keyResponse struct{ PublicKey []byte }
 		if json.Unmarshal(body, &keyResponse) != nil || len(keyResponse.PublicKey) == 0 {
-			return nodeToken{}, &ProtocolError{address, errors.New("it has no public key for logins")}
+			return nodeToken{}, &ProtocolError{address, errors.New("the public key for logins is missing")}
 		}
 		serverKey = keyResponse.PublicKey
 	}

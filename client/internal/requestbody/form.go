@@ -8,13 +8,13 @@ import (
 )
 
 // A Form is the framing of a multipart form (RFC 7578) with which a session saves attachments. The
-// first part has the commands of the save (the JSON body of POST /bulk_docs), and is followed by
-// one part for each attachment.
+// first part contains the commands of the save (the JSON body of POST /bulk_docs), and is followed
+// by one part for each attachment.
 type Form struct {
 	ContentType string
 
 	prefixes [][]byte // the text before each attachment's content; the first one includes the commands
-	suffix   []byte   // the text that follows the last content
+	suffix   []byte   // the text that follows the last attachment
 }
 
 // NewForm returns the form for the given commands and number of attachments.
@@ -43,7 +43,7 @@ func NewForm(commands []byte, attachments int) (*Form, error) {
 	return &Form{ContentType: form.FormDataContentType(), prefixes: prefixes, suffix: text.Bytes()}, nil
 }
 
-// Reader returns the whole form. contents must have one reader for each attachment.
+// Reader returns the whole form. contents must contain one reader for each attachment.
 func (f *Form) Reader(contents []io.Reader) io.Reader {
 	var readers []io.Reader
 	for i, content := range contents {

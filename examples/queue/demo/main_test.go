@@ -27,7 +27,7 @@ func TestGuide_MatchesCodeAndOutput(t *testing.T) {
 	}
 	for _, block := range blocks {
 		if !strings.Contains(code, block[1]) {
-			t.Errorf("queue.go does not have this code of the guide:\n%s", block[1])
+			t.Errorf("queue.go does not contain this code from the guide:\n%s", block[1])
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -6,7 +6,7 @@
 // the version includes. A version is after another if it includes all of the other's writes and
 // more. If each includes writes that the other lacks, they conflict.
 //
-// Start at [Vector] and [Compare] in vector.go. parse.go has the text form, epoch.go handles
+// Start at [Vector] and [Compare] in vector.go. parse.go implements the text form, epoch.go handles
 // replicas that may have lost writes, and foreign.go handles replication between database groups.
 //
 // Vectors are immutable values: no function modifies its arguments. The package has no state or

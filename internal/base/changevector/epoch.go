@@ -64,8 +64,8 @@ func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
 	return entries
 }
 
-// Latest returns the entry with the highest etag among the entries that v.OfReplica(tag, replicaID)
-// returns. If there is none, it returns an entry for replicaID with etag 0.
+// Latest returns the entry with the highest etag in v.OfReplica(tag, replicaID). If there is none,
+// it returns an entry for replicaID with etag 0.
 func (v Vector) Latest(tag, replicaID string) Entry {
 	latest := Entry{Tag: tag, DatabaseID: replicaID}
 	for _, e := range v {
@@ -95,9 +95,9 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower returns v without the writes after limit.Etag of the replica or epoch that the entry limit
-// names. The result includes no write that v does not include. It may lack other writes of v too,
-// if v implies that epoch without listing it.
+// Lower returns v with the replica or epoch of the given entry capped at limit.Etag. The result
+// includes no write that v does not include. It may lack other writes of v too, if v implies that
+// epoch without listing it.
 func (v Vector) Lower(limit Entry) Vector {
 	next := limit
 	next.Etag++

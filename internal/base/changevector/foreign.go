@@ -39,9 +39,9 @@ const (
 	// ReceivedTag marks the replica that received an item from another group, with that replica's
 	// etag at the time. The entry belongs to the local part, and does not count as a write.
 	ReceivedTag = "RCVD"
-	// HolderTag marks an entry that names a group that is known to have this version of the item
-	// already, so that the version is not sent to that group again. The entry's DatabaseID
-	// identifies the group, and its Etag is the version's Fingerprint.
+	// HolderTag marks the entry of a group known to have this version of the item already, so that
+	// the version is not sent to that group again. The entry's DatabaseID identifies the group, and
+	// its Etag is the version's Fingerprint.
 	HolderTag = "HLDR"
 )
 
@@ -149,13 +149,13 @@ func (v Vector) Sum() (sum int64) {
 	return sum
 }
 
-// Fingerprint returns the value that a HolderTag entry has in place of an etag, to identify a
-// version: the sum of the version's etags.
+// Fingerprint returns the value that identifies a version in the Etag of a HolderTag entry: the sum
+// of the version's etags.
 //
-// Some rows, such as those of counters and time series, are merged from the changes of several
-// replicas, so the version alone does not determine their content. For such a row, the caller must
-// pass the content too. The fingerprint is then the low 35 bits of the sum, followed by 28 bits of
-// a checksum of the content.
+// Some rows, such as counter and time series rows, are merged from the changes of several replicas,
+// so the version alone does not determine their content. For such a row, the caller must pass the
+// content too. The fingerprint is then the low 35 bits of the sum, followed by 28 bits of a
+// checksum of the content.
 //
 // Of two HolderTag entries for one group, Merge keeps the greater fingerprint, as it would an etag.
 // That is the fingerprint of the later version, unless the sum has wrapped around. If Merge keeps

@@ -20,12 +20,6 @@ func mustParse(t *testing.T, text, zoneName string) (Schedule, *time.Location) {
 
 // The arguments of wantRuns are an expression, a time zone ("" for UTC), a start time, and the runs
 // that must follow it.
-//
-// "0 0 13 * 5" matches the 13th and also every Friday. "0 0 */2 * 5" matches only the Fridays with
-// an odd date, because its day of month begins with "*" (see Schedule.eitherDay).
-//
-// In Berlin, the clocks go from 02:00 to 03:00 on 2030-03-31, and from 03:00 back to 02:00 on
-// 2030-10-27.
 func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	const layout = "2006-01-02T15:04Z07"
 	wantRuns := func(text, zoneName, from, want string) {
@@ -48,10 +42,14 @@ func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	wantRuns(" 5/20,7\t1-3/2 * * ? ", "", "2030-01-01T01:06Z", "2030-01-01T01:07Z 2030-01-01T01:25Z 2030-01-01T01:45Z 2030-01-01T03:05Z")
 	wantRuns("@Weekly", "", "2030-01-01T00:00Z", "2030-01-06T00:00Z")
 	wantRuns("0 0 * jan SAT-sun", "", "2030-01-26T00:00Z", "2030-01-27T00:00Z 2031-01-04T00:00Z")
+	// "0 0 13 * 5" matches the 13th and also every Friday. "0 0 */2 * 5" matches only the Fridays
+	// with an odd date, because its day of month begins with "*" (see Schedule.eitherDay).
 	wantRuns("0 0 13 * 5", "", "2030-01-10T00:00Z", "2030-01-11T00:00Z 2030-01-13T00:00Z 2030-01-18T00:00Z")
 	wantRuns("0 0 */2 * 5", "", "2030-01-01T00:00Z", "2030-01-11T00:00Z 2030-01-25T00:00Z")
 	wantRuns("0 0 29 2 *", "Europe/Berlin", "2096-03-01T00:00Z", "2104-02-29T00:00+01")
 
+	// In Berlin, the clocks go from 02:00 to 03:00 on 2030-03-31, and from 03:00 back to 02:00 on
+	// 2030-10-27.
 	wantRuns("30 2 * * *", "Europe/Berlin", "2030-03-30T02:30+01", "2030-03-31T03:00+02 2030-04-01T02:30+02")
 	wantRuns("*/20 2,3 * * *", "Europe/Berlin", "2030-03-31T01:59+01", "2030-03-31T03:00+02 2030-03-31T03:20+02")
 	wantRuns("30 * * * *", "Europe/Berlin", "2030-03-31T01:00+01", "2030-03-31T01:30+01 2030-03-31T03:30+02")

@@ -26,7 +26,7 @@ const (
 func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	from := after.Add(time.Nanosecond)
 	// Each iteration searches one period in which the zone has a constant offset from UTC: the
-	// period from start to end, which contains t. The variable from is the earliest time that may
+	// period from start to end, which contains t. The variable "from" is the earliest time that may
 	// still be returned. Unless s matches every hour, two rules apply at the bounds of a period:
 	//   - If the clocks were set back at start, the wall-clock times until repeatedUntil have
 	//     already occurred in the previous period, so the search skips them.

@@ -25,7 +25,7 @@ var (
 		netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("fd00:ec2::23"), netip.MustParseAddr("fd20:ce::254"),
 		netip.MustParseAddr("100.100.100.200"), netip.MustParseAddr("168.63.129.16"), netip.MustParseAddr("192.0.0.192"),
 	}
-	// "this network" of RFC 1122; Linux routes 0.0.0.0 to the local machine
+	// thisNetwork is "this network" of RFC 1122. Linux routes 0.0.0.0 to the local machine.
 	thisNetwork = netip.MustParsePrefix("0.0.0.0/8")
 
 	// ipv4Embeddings lists the IPv6 ranges that embed an IPv4 address, with the offset of its four

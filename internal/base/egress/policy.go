@@ -32,8 +32,8 @@ const (
 type Policy struct {
 	// AllowLoopback allows loopback addresses, and thus the services on the server's own machine.
 	AllowLoopback bool
-	// Allowed, if not empty, lists the rules of which a destination must match at least one. The
-	// rules only restrict: a match never allows an address that would be refused without Allowed.
+	// Allowed, if not empty, requires a destination to match at least one of its rules. The rules
+	// only restrict: a match never allows an address that would be refused without Allowed.
 	Allowed []Rule
 	// Nodes lists the loopback addresses and ports of the cluster's own nodes. They may be dialed
 	// even without AllowLoopback, so that a task can reach another database of a cluster that runs

@@ -126,11 +126,11 @@ func BenchmarkField(b *testing.B) {
 
 // BenchmarkField_Large measures lookups and parsing in objects of several sizes. Between 128 and
 // 129 fields, the format changes from a linear to a binary search (see linearFieldsMax).
-// Multiplying by the prime 7919 shuffles the names.
 func BenchmarkField_Large(b *testing.B) {
 	for _, n := range []int{8, 32, 128, 129, 1000, 10000} {
 		var text strings.Builder
 		for i := range n {
+			// Multiplying by the prime 7919 shuffles the names.
 			fmt.Fprintf(&text, `,"property%d":%d`, i*7919%n, i)
 		}
 		minified := []byte("{" + text.String()[1:] + "}")

@@ -8,7 +8,7 @@ import (
 // tableLayout gives the offsets of the parts of a table in a document; see format.go.
 type tableLayout struct {
 	n     int // number of entries
-	names int // offset of the fingerprints or the sorted field numbers; for an array, end of the slots
+	names int // offset of the fingerprints or the sorted field positions; for an array, end of the slots
 	slots int // offset of the slots
 }
 
@@ -154,8 +154,8 @@ func (d Doc) hasName(start int, name string) bool {
 }
 
 // binarySearch looks up name, which must be in canonical form, in an object with more than
-// linearFieldsMax fields. The table of such an object lists the field numbers in the order of their
-// names.
+// linearFieldsMax fields. The table of such an object lists the field positions in the order of
+// their names.
 func (v Value) binarySearch(t tableLayout, name string) (fieldMatch, bool) {
 	width := v.doc.width()
 	low, high := 0, t.n

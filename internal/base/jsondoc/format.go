@@ -18,13 +18,13 @@ import "encoding/binary"
 //
 //	slots       n*w    one for each element or field, in text order (see below)
 //	prints      n      objects with at most linearFieldsMax fields: the fingerprint of each name
-//	order       n*w    larger objects: field numbers sorted bytewise by name, closing quote included
+//	order       n*w    larger objects: field positions sorted bytewise by name and closing quote
 //	start       w      text offset of the entry that holds this array or object
 //	count       1      n, if n < countLong
 //	            5      otherwise n in four bytes, then countLong
 //
-// A fingerprint is a one-byte hash of a field's name (see name.go). A field number is the position
-// of a field in its object, starting at 0.
+// A fingerprint is a one-byte hash of a field's name (see name.go). The positions of an object's
+// fields start at 0.
 //
 // An entry of an object starts at the opening quote of its name, and an entry of an array starts at
 // its value. A slot normally holds the text offset at which its entry starts. If the entry's value

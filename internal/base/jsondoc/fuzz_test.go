@@ -49,7 +49,7 @@ func FuzzParse(f *testing.F) {
 		}
 		var syntax *jsondoc.SyntaxError
 		if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
-			t.Fatalf("got error %v, want a *CorruptError from Check, or from Parse a *SyntaxError with an offset inside the input", err)
+			t.Fatalf("got error %v, want a *SyntaxError with an offset inside the input", err)
 		}
 		if json.Valid(text) && !isStricterRule(text, syntax.Msg) {
 			t.Fatalf("rejected %q, which encoding/json accepts: %v", text, err)
@@ -76,20 +76,20 @@ func isStricterRule(text []byte, msg string) bool {
 }
 
 // FuzzCheck checks that Check never panics, and that every value of an accepted document can be
-// read. The handmade seed is a document whose header claims five bytes of text, but that has only
-// one.
+// read.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range seeds() {
 		if doc, err := jsondoc.Parse([]byte(seed)); err == nil {
 			f.Add([]byte(doc))
 		}
 	}
+	// The header claims five bytes of text, but only one follows.
 	f.Add([]byte{0xD1, 0, 5, 0, '1'})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		doc, err := jsondoc.Check(b)
 		if err != nil {
 			if _, ok := errors.AsType[*jsondoc.CorruptError](err); !ok {
-				t.Fatalf("got error %v, want a *CorruptError from Check, or from Parse a *SyntaxError with an offset inside the input", err)
+				t.Fatalf("got error %v, want a *CorruptError", err)
 			}
 			return
 		}

@@ -18,8 +18,8 @@ type node struct {
 	kind   jsondoc.Kind
 	scalar string // true, false, a number as written, or the content of a string
 	names  []string
-	// children are the elements of an array, or the field values of an object in the order of
-	// names.
+	// children are the elements of an array, or the field values of an object (parallel to
+	// node.names).
 	children []node
 }
 

@@ -115,9 +115,9 @@ func (p *Parser) scanName(i int) (int, error) {
 		return 0, err
 	}
 	raw := p.buf[i+1:]
-	// The method scanString rewrote an escape in the name. That moved the name to its canonical
-	// offset only up to the last such escape (see Parser.gap). Move the rest too, and read the name
-	// from its canonical offset.
+	// scanString rewrote an escape in the name. That moved the name to its canonical offset only up
+	// to the last such escape (see Parser.gap). Move the rest too, and read the name from its
+	// canonical offset.
 	if p.compacted != compactedBefore {
 		p.compactTo(end)
 		raw = p.buf[start+1:]

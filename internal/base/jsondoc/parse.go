@@ -20,8 +20,7 @@ type Parser struct {
 	// Making the text canonical removes white space and shortens escapes, so the bytes after them
 	// have to move toward the start of buf. They are moved lazily, by compactTo.
 	// buf[:compacted-gap] is finished canonical text, and gap is the number of bytes removed so
-	// far. The input from the offset compacted on has not been moved yet; its byte at offset i
-	// belongs at i-gap.
+	// far. buf[compacted:] has not been moved yet; the input byte at offset i belongs at i-gap.
 	gap       int
 	compacted int
 
@@ -87,8 +86,8 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 	return out, err
 }
 
-// appendAtWidth appends the document with the smallest offset width that fits. The parameter width
-// is a first guess from the length of the input, and is nearly always right. It can be wrong in two
+// appendAtWidth appends the document with the smallest offset width that fits. The given width is a
+// first guess from the length of the input, and is nearly always right. It can be wrong in two
 // ways:
 //   - The index is too large for the guessed width. The text is then encoded again with a larger
 //     width.

@@ -144,7 +144,7 @@ func TestParse_RejectsOversizedText(t *testing.T) {
 // the index would have 260 MiB, more than IndexBytesMax.
 func TestParse_RejectsOversizedIndex(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs much memory")
+		t.Skip("needs a lot of memory")
 	}
 	text := append(append([]byte("["), bytes.Repeat([]byte("[1],"), 20<<20)...), "0]"...)
 	_, err := jsondoc.Parse(text)

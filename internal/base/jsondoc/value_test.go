@@ -54,16 +54,15 @@ func TestField(t *testing.T) {
 	}
 }
 
-// The numbers of fields lie around the boundaries of the format (see format.go). Field compares the
+// The field counts are near the boundaries of the format (see format.go). Field compares the
 // fingerprints (one-byte hashes) of 8 names at a time. An object with more than 128 fields has a
 // sorted list of its names instead of fingerprints. From 255 fields, the count in its table takes
 // five bytes instead of one.
-//
-// Multiplying by the prime 7919 shuffles the names.
 func TestField_FindsEveryFieldAtAnyObjectSize(t *testing.T) {
 	for _, n := range []int{1, 7, 8, 9, 64, 127, 128, 129, 130, 254, 255, 256, 257, 1000, 20000} {
 		var b strings.Builder
 		for i := range n {
+			// Multiplying by the prime 7919 shuffles the names.
 			fmt.Fprintf(&b, `,"f%d":%d`, i*7919%n, i)
 		}
 		doc := mustParse(t, "{"+b.String()[1:]+"}")

@@ -12,8 +12,8 @@ import (
 const OperationsMax = 1000
 
 // Operation is one step of a patch. Its fields hold the properties of the same names in RFC 6902,
-// with the pointers path and from split into their elements. Only "move" and "copy" use the field
-// from, and only "add", "replace" and "test" use the field value.
+// with the JSON Pointers split into their elements. Only "move" and "copy" use Operation.from, and
+// only "add", "replace" and "test" use Operation.value.
 type Operation struct {
 	index      int // position in the patch
 	op         string

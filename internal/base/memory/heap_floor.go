@@ -43,8 +43,7 @@ type heapFloor struct {
 
 // adjust sets the GC percentage for the current amount of live data, in which the runtime also
 // counts stacks and global variables. It then arranges to be called again after the next
-// collection. To do so, it attaches a cleanup to a new object that nothing refers to, which that
-// collection frees.
+// collection. To do so, it attaches a cleanup to a new, unreachable object.
 func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)

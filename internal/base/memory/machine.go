@@ -69,7 +69,7 @@ func Detect(root fs.FS) Machine {
 	return m
 }
 
-// WithLimit returns a copy of m with a configured limit of bytes. The limit is ignored unless it is
+// WithLimit returns a copy of m with the given configured limit. The limit is ignored unless it is
 // positive and lower than the detected one.
 func (m Machine) WithLimit(bytes int64) Machine {
 	if bytes > 0 && (m.limit.Bytes == 0 || bytes < m.limit.Bytes) {

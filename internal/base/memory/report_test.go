@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
-// sampleSmaps has a program, its heap, a data file mapped in two parts (one with private writes), a
-// locale file, and a stack.
+// sampleSmaps contains a program, its heap, a data file mapped in two parts (one with private
+// writes), a locale file, and a stack.
 const sampleSmaps = `00400000-00a00000 r-xp 00000000 fe:00 100                                /opt/rookery
 Size:               6144 kB
 KernelPageSize:        4 kB

@@ -64,7 +64,8 @@ const (
 	TruncateRun            Fault = "cut-run" // an export copies only the first page of a run
 )
 
-// Faults in the layers above storage: documents, document extensions and group commit.
+// Faults in the layers above storage: documents, revisions, attachments, counters, time series and
+// group commit.
 const (
 	KeepCounters Fault = "keep-counters" // deleting a document leaves its counters behind
 	// a revision lists attachments without holding references to their contents
@@ -89,8 +90,8 @@ const (
 	ForgetVersion Fault = "forget-version"
 	// a read that found no document does not detect that the document became conflicted
 	MissConflict Fault = "miss-conflict"
-	// a time frame of a time series is rolled up again from its remaining entries, after retention
-	// has removed the others
+	// a time series bucket is rolled up again from its remaining entries, after retention has
+	// removed the others
 	RollUpRest Fault = "roll-up-rest"
 	// an imported revision that equals the current document does not get that document's change
 	// vector, and so counts as an older version
@@ -114,8 +115,8 @@ const (
 const (
 	AckBeforeDurable Fault = "promise-early" // votes and acknowledgments are sent before they are durable
 	ForgetVote       Fault = "forget-vote"   // a vote is not persisted unless entries are persisted with it
-	// the commit index is not persisted, so a restarted node no longer knows that entries that it
-	// has applied are committed
+	// the commit index is not persisted, so a restarted node no longer knows that its applied
+	// entries are committed
 	ForgetCommit Fault = "forget-commit"
 	// a ReadIndex request reuses the ID of an earlier request, whose response may be outdated
 	ReuseReadIndexID Fault = "reuse-context"
@@ -136,9 +137,8 @@ const (
 	StaleLoad Fault = "stale-load"
 )
 
-// Faults in the position of a task that follows document changes, which is the saved record of the
-// versions that the task has handled. The documentation of tasks/feed defines the terms, and its
-// model test detects these faults.
+// Faults in a task's feed position: the saved record of the document versions that it has handled.
+// The documentation of tasks/feed defines the terms, and its model test detects these faults.
 const (
 	ForeignEtag Fault = "foreign-etag" // a new owner resumes from the previous owner's etag
 	MergeSent   Fault = "merge-sent"   // the position is the merge of the change vectors of the items sent

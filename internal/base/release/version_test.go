@@ -6,8 +6,8 @@ import (
 )
 
 // The table maps stamps to versions. Most stamps consist of timeAndHash and the output of git
-// describe. The one that begins with "$Format" is like the placeholder that archive.txt has in a
-// checkout.
+// describe. The one that begins with "$Format" is like the placeholder that archive.txt contains in
+// a checkout.
 func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
 	const timeAndHash, revision = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
 	for stamp, want := range map[string]string{

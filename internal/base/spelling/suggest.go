@@ -9,9 +9,9 @@ const suggestBytesMax = 128
 var separatorRemover = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 
 // Suggest returns the candidate that word was most likely meant to be, or "" if none is similar
-// enough. It is meant for names that users define, such as those of fields and collections, and
-// ranks the candidates by the kind of mistake (see caseDiffers). Ties go to the earlier candidate.
-// A candidate that equals word is never suggested.
+// enough. It is meant for user-defined names, such as field and collection names, and ranks the
+// candidates by the kind of mistake (see caseDiffers). Ties go to the earlier candidate. A
+// candidate that equals word is never suggested.
 func Suggest(word string, candidates ...string) string {
 	normalize := func(s string) string { return separatorRemover.Replace(strings.ToLower(s)) }
 	suggestion, bestRank, w := "", unrelated, normalize(word)

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// AlignedBytes returns n zero bytes that start at an address that is a multiple of AlignBytes, as
-// writes to WriteThrough files require. The bytes are ordinary garbage-collected memory, which Go
-// does not move.
+// AlignedBytes returns n zero bytes whose address is a multiple of AlignBytes, as writes to
+// WriteThrough files require. The bytes are ordinary garbage-collected memory, which Go does not
+// move.
 func AlignedBytes(n int) []byte {
 	raw := make([]byte, n+AlignBytes-1)
 	skip := 0

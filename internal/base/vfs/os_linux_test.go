@@ -28,7 +28,7 @@ func tmpfsDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(sharedMemory, "vfs")
 	if err != nil {
-		t.Skip("no tmpfs here: ", err)
+		t.Skip("tmpfs is not available: ", err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return dir
@@ -38,7 +38,7 @@ func tmpfsDir(t testing.TB) string {
 func TestOS_FullDiskIsErrNoSpace(t *testing.T) {
 	f, err := vfs.OS().Open("/dev/full", vfs.Write)
 	if err != nil {
-		t.Skip("no full device here: ", err)
+		t.Skip("/dev/full is not available: ", err)
 	}
 	defer f.Close()
 	_, err = f.WriteAt([]byte("x"), 0)
@@ -105,7 +105,7 @@ func TestOS_LockFailsWhileHeldByAnotherProcess(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "lock")
 	flock, err := exec.LookPath("flock")
 	if err != nil {
-		t.Skip("no flock program here: ", err)
+		t.Skip("flock is not available: ", err)
 	}
 	other := exec.Command(flock, "--exclusive", name, "sh", "-c", "echo held; read _")
 	in, err := other.StdinPipe()

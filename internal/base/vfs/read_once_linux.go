@@ -37,8 +37,8 @@ func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// mincore calls mincore(2) for the len(cached) pages of a file that start at offset from. It sets
-// the lowest bit of cached[i] if page i is in the page cache.
+// mincore calls mincore(2) for the len(cached) pages of a file that start at the given offset. It
+// sets the lowest bit of cached[i] if page i is in the page cache.
 func mincore(fd int, from int64, pageBytes int, cached []byte) error {
 	region, err := unix.Mmap(fd, from, len(cached)*pageBytes, unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {

@@ -182,8 +182,8 @@ func directionIndex(forReader bool) int {
 	return 1
 }
 
-// wait blocks until the stream changes, or until the time wakeAt. A zero wakeAt means no timeout.
-// s.mu must be held.
+// wait blocks until the stream changes, or until wakeAt. A zero wakeAt means no timeout. s.mu must
+// be held.
 func (s *stream) wait(forReader bool, wakeAt time.Time) {
 	if i := directionIndex(forReader); !wakeAt.IsZero() {
 		remaining := time.Until(wakeAt)

@@ -52,7 +52,7 @@ func newAPIKeyCommand() *cobra.Command {
 }
 
 // apiKey is an API key as it appears in requests and responses. ID identifies the key, and is not
-// secret. Key is the complete secret text, which only the response that creates the key contains.
+// secret. Key is the complete secret text, returned only when the key is created.
 //
 // Account names the user or program that the key belongs to, and Name distinguishes the keys of one
 // account. SecurityClearance, or clearance for short, is the key's role on the whole server:
@@ -173,7 +173,7 @@ func revokeAPIKey(cmd *cobra.Command, args []string) error {
 // key, passed by mistake, out of URLs and messages.
 func checkKeyID(id string) error {
 	if !regexp.MustCompile(`^[[:xdigit:]]{32}$`).MatchString(id) {
-		return cli.Usagef("the ID of an API key is the 32 hexadecimal digits after rk1-: see rookery api-key list")
+		return cli.Usagef("the ID of an API key must be the 32 hexadecimal digits after rk1-: see rookery api-key list")
 	}
 	return nil
 }

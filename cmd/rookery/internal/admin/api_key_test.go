@@ -16,19 +16,14 @@ import (
 // The test creates an API key with the clearance Operator, uses it, edits it and revokes it. It
 // also makes likely mistakes: it tries to overwrite a key file, names a file that holds no key, and
 // passes the key itself in place of a file name or an ID. No error message may repeat the key.
-//
-// runAPIKey runs a subcommand of "api-key", whose output or error must contain want; an empty want
-// requires that there is no output.
-//
-// wantStatus sends a request over plain HTTP. Its X-Forwarded headers falsely claim a local TLS
-// client, and the server must ignore them. The status is 403 without a token, with the token of a
-// revoked key, and for /admin/cluster/reelect, which needs the clearance ClusterAdmin.
 func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	dir := t.TempDir()
 	httpsURL, httpURL, stop := clitest.StartSecured(t, dir)
 	keyFile := filepath.Join(dir, "shop.key")
 	asAdmin, withKey := "--cert="+filepath.Join(dir, "certificates", "admin.pem"), "--key-file="+keyFile
 	t.Setenv("ROOKERY_CA", filepath.Join(dir, "certificates", "ca.pem"))
+	// runAPIKey runs a subcommand of "api-key", whose output or error must contain want; an empty
+	// want requires that there is no output.
 	runAPIKey := func(want string, args ...string) string {
 		t.Helper()
 		var out bytes.Buffer
@@ -44,6 +39,9 @@ func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 		}
 		return strings.TrimSpace(out.String())
 	}
+	// wantStatus sends a request over plain HTTP. Its X-Forwarded headers falsely claim a local TLS
+	// client, and the server must ignore them. The status is 403 without a token, with the token of
+	// a revoked key, and for /admin/cluster/reelect, which needs the clearance ClusterAdmin.
 	wantStatus := func(want int, method, address, token string) {
 		t.Helper()
 		req, _ := http.NewRequestWithContext(t.Context(), method, address, nil)

@@ -175,7 +175,7 @@ func fetchAnchor(ctx context.Context, clusterURL, node string) (anchor audit.Anc
 	}
 	switch len(ids) {
 	case 0:
-		err = fmt.Errorf("the cluster has no anchor for node %q: GET /admin/audit/anchors lists those that it has", node)
+		err = fmt.Errorf("the cluster has no anchor for node %q: GET /admin/audit/anchors lists all anchors", node)
 	case 1:
 	default:
 		err = fmt.Errorf("several nodes have had the tag %s: give --node one of the IDs %s", node, strings.Join(ids, ", "))

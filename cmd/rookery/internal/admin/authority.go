@@ -17,7 +17,7 @@ func newAuthorityCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/certificates/authority", &cobra.Command{
 		Use: "authority URL", Short: "Show the cluster's certificate authority and the nodes' certificates", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return callAndPrintAuthority(cmd, http.MethodGet, certificatesURL(args[0])+"/authority")
+			return callAndPrintCAs(cmd, http.MethodGet, certificatesURL(args[0])+"/authority")
 		},
 	})
 }
@@ -30,7 +30,7 @@ func newRotateAuthorityCommand() *cobra.Command {
 The old authority is retired when all have done so. Client certificates stay valid.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			address := certificatesURL(args[0]) + "/authority/rotate?now=" + strconv.FormatBool(immediately)
-			return callAndPrintAuthority(cmd, http.MethodPost, address)
+			return callAndPrintCAs(cmd, http.MethodPost, address)
 		},
 	}
 	cmd.Flags().BoolVar(&immediately, "now", false,
@@ -38,10 +38,10 @@ The old authority is retired when all have done so. Client certificates stay val
 	return cli.Requires(access.AdminCluster, "POST /admin/certificates/authority/rotate", cmd)
 }
 
-// callAndPrintAuthority sends a request, and prints the authorities and the node certificates in
-// its response. There are several authorities during a rotation. A node's certificate is Current if
-// it comes from the authority that now signs new certificates.
-func callAndPrintAuthority(cmd *cobra.Command, method, address string) error {
+// callAndPrintCAs sends a request, and prints the CAs and the node certificates in its
+// response. There are several CAs during a rotation. A node's certificate is Current if it was
+// issued by the active CA.
+func callAndPrintCAs(cmd *cobra.Command, method, address string) error {
 	var resp struct {
 		Authorities []struct {
 			ID, State string

@@ -77,9 +77,9 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 	return cli.UsesFiles(cmd)
 }
 
-// orderCertificateIfDue implements "cert acme". It orders a certificate unless dir already has one
-// that is not due for renewal, and writes the current one to certificate.pem in dir. The directory
-// also holds the state of the ACME client between runs.
+// orderCertificateIfDue implements "cert acme". It orders a certificate unless dir already contains
+// one that is not due for renewal, and writes the current one to certificate.pem in dir. The
+// directory also holds the state of the ACME client between runs.
 func orderCertificateIfDue(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
 	// Catch signals, so that an interrupt also terminates the program that --dns-hook names, if it
 	// is running.

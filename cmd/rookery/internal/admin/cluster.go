@@ -110,8 +110,8 @@ func forceParam(cmd *cobra.Command) string {
 	return ""
 }
 
-// changeMembership sends a request that changes a node of the cluster, and prints the result. The
-// argument pastVerb describes the change in the output, such as "added".
+// changeMembership sends a request that changes a node of the cluster, and prints the result.
+// pastVerb describes the change in the output, such as "added".
 func changeMembership(cmd *cobra.Command, method, address, pastVerb string) error {
 	text, err := cli.Call(cmd.Context(), method, address, "")
 	if err != nil {

@@ -29,7 +29,7 @@ const (
 
 // eventsPage is a page of a node's event log.
 type eventsPage struct {
-	// Started is when the node started, so a change of it reveals a restart.
+	// Started is when the node started, so a new value reveals a restart.
 	Started time.Time
 	// Last is the event number after which the next request continues.
 	Last uint64
@@ -161,7 +161,7 @@ func (r *eventReader) fetchNew(ctx context.Context) (eventsPage, error) {
 		return page, err
 	}
 	// The node has restarted. After a crash it reuses the numbers of events that had not reached
-	// the disk, so the last number is no reliable position. Fetch all events instead, and drop
+	// the disk, so the last number is not a reliable position. Fetch all events instead, and drop
 	// those already printed: the ones up to that number that happened before the restart.
 	page, err = r.fetch(ctx, eventlog.EventsMax, "0")
 	page.Results = slices.DeleteFunc(page.Results, func(e eventlog.Event) bool { return e.Number <= r.lastPage.Last && e.At.Before(page.Started) })
@@ -192,7 +192,7 @@ func (r *eventReader) print(page eventsPage) error {
 	return cli.PrintRows(r.out, r.format, rows)
 }
 
-// eventText returns the text of e. If e summarizes repeats of an event, it adds their number.
+// eventText returns the text of e. If e summarizes repeats of an event, it adds their count.
 func eventText(e eventlog.Event) string {
 	if e.Count == 0 {
 		return e.Text

@@ -21,7 +21,7 @@ import (
 // is the server's share of all cores, from 0 to 1, or nil if it is unknown.
 //
 // A link is the replication of a database from one node to another. Its Pending is the number of
-// changes that the node To has not received, and its Reason explains the lag. Events are listed
+// changes that the destination has not received, and its Reason explains the lag. Events are listed
 // newest first.
 type clusterReport struct {
 	Upgrade           upgradeStatus

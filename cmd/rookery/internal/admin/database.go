@@ -90,8 +90,8 @@ func newDatabaseActionCommand(verb, short, outcome string, action func(context.C
 // last passed a restore drill, and zero if none has.
 //
 // NodesTopology lists the tags of the nodes that have a replica, by the role of that replica. Its
-// two maps are keyed by tag. Despite its name, PromotablesStatus has the status of rehabs as well
-// as of promotables. DemotionReasons says why each rehab is no longer a member.
+// two maps are keyed by tag. Despite its name, PromotablesStatus covers rehabs as well as
+// promotables. DemotionReasons says why each rehab is no longer a member.
 type databaseInfo struct {
 	Name, LockMode        string
 	Disabled, IsEncrypted bool

@@ -20,7 +20,7 @@ func newExpirationCommand(feature, short, frequencyProperty string) *cobra.Comma
 	var documentsMax uint32
 	cmd := cli.Configuration{Verb: feature, Short: short, Path: "/" + feature + "/config", Default: cli.Object{"Disabled": true}, Change: func(cmd *cobra.Command, c cli.Object) error {
 		if cmd.Flags().Changed("every") && (every == 0 || time.Duration(every)%time.Second != 0) {
-			return cli.Usagef("--every takes whole seconds, from 1s")
+			return cli.Usagef("--every must be a whole number of seconds, at least 1s")
 		}
 		cli.ApplyEnableFlags(cmd, c)
 		cli.SetIfChanged(cmd, "every", c, frequencyProperty, int64(time.Duration(every)/time.Second))

@@ -54,8 +54,7 @@ Positions, secrets, preferred nodes and whether a task is paused are kept. New b
 type definitionPlan struct {
 	Changes []struct{ Kind, Name, File, Action, Note, Diff string }
 	// Plan identifies this list of changes. "definitions apply" sends it back with the request that
-	// applies them, so that the server refuses if the differences are no longer the ones that the
-	// user has confirmed.
+	// applies them, so that the server refuses if the differences are no longer the confirmed ones.
 	Plan string
 }
 

@@ -40,7 +40,7 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 	if info, err := os.Stat(folder); err != nil {
 		return nil, err
 	} else if !info.IsDir() {
-		return nil, cli.Usagef("%s is a file: name the folder that has indexes, etl and so on", folder)
+		return nil, cli.Usagef("%s is a file: name the folder that contains indexes, etl and so on", folder)
 	}
 	files := []definitionFile{}
 	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {

@@ -2,5 +2,5 @@ package admin
 
 import "github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 
-// program has only the commands of this package.
+// program contains only the commands of this package.
 var program = clitest.NewProgram(Commands, MonitoringCommands, SecurityCommands)

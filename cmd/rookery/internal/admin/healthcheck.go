@@ -82,8 +82,8 @@ func newHealthcheckCommand() *cobra.Command {
 }
 
 // configuredServer returns the URL of the server that the settings in the environment describe, and
-// a context that trusts the server's certificate authority. It implements --local, which is meant
-// for the health check of a container: that check has only the environment to go by.
+// a context that trusts the server's CA. It implements --local, which is meant for the health check
+// of a container: that check has only the environment to go by.
 func configuredServer(ctx context.Context) (context.Context, string, error) {
 	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {

@@ -132,7 +132,7 @@ func newRecentLogsCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/logs/download", minLevel.register(cmd))
 }
 
-// getRecentLog returns the messages that the server has retained, from the time since on. The
+// getRecentLog returns the messages that the server has retained, starting at the given time. The
 // server sends them as the file log.txt in a ZIP archive.
 func getRecentLog(cmd *cobra.Command, server cli.Remote, since *cli.TimeFlag) ([]byte, error) {
 	resp, err := server.Send(cmd.Context(), http.MethodGet, "/admin/logs/download", cli.Params("from", since.String()), nil, "")

@@ -51,7 +51,7 @@ run "rookery salvage" on these files and import the result into a new database.`
 }
 
 // printRecovery prints what a cluster recovery keeps and what it loses. The output calls an entry
-// of the Raft log a "decision". The argument applied is false for a dry run.
+// of the Raft log a "decision". A dry run passes applied=false.
 func printRecovery(out io.Writer, plan cluster.RecoveryPlan, applied bool) {
 	lost := make([]string, len(plan.LostNodes))
 	for i, n := range plan.LostNodes {

@@ -78,9 +78,9 @@ func getSetting(cmd *cobra.Command, target cli.Remote, key string) (remoteSettin
 		cmp.Or(cli.DidYouMean(key, keys), ": 'rookery settings list' shows all"))
 }
 
-// newSettingsListCommand returns "settings list". It lists the settings whose keys contain TEXT
-// and, if the URL names a database, that a database can override. Of these, it omits a setting that
-// has not been set if --changed is given, or if the server would ignore the setting anyway.
+// newSettingsListCommand returns "settings list". It lists the settings whose keys contain TEXT.
+// For a database, it lists only overridable settings. It omits an unset setting if --changed is
+// given, or if the server would ignore the setting anyway.
 func newSettingsListCommand() *cobra.Command {
 	var onlyChanged bool
 	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2),

@@ -25,7 +25,7 @@ type Address struct {
 }
 
 // ParseAddress parses URL and URL/DATABASE. It also accepts the URLs of Studio views and of API
-// routes. If text has no scheme, the argument scheme is used.
+// routes. If text has no scheme, the given scheme is used.
 func ParseAddress(text, scheme string) (Address, error) {
 	fullURL, hasScheme := text, strings.Contains(text, "://")
 	if !hasScheme {
@@ -38,7 +38,7 @@ func ParseAddress(text, scheme string) (Address, error) {
 		return Address{}, Usagef("%q is not a URL: expected one such as %s for a server, or %[2]s/shop for a database", text, ExampleURL)
 	}
 	if _, err := strconv.ParseUint(u.Port(), 10, 16); err != nil && u.Port() != "" {
-		return Address{}, Usagef("%q is not a URL: a port is at most 65535", text)
+		return Address{}, Usagef("%q is not a URL: the port must be at most 65535", text)
 	}
 	a := Address{Server: (&url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}).String()}
 	path := strings.Trim(u.EscapedPath(), "/")

@@ -122,7 +122,7 @@ func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {
 	}
 	key := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
 	if raw, err := base64.StdEncoding.DecodeString(key); err != nil || len(raw) != KeyBytes {
-		return "", Usagef("%s has no key: expected %d bytes as base64, as 'rookery key generate' prints them", name, KeyBytes)
+		return "", Usagef("%s contains no key: expected %d bytes as base64, as 'rookery key generate' prints them", name, KeyBytes)
 	}
 	return key, nil
 }

@@ -19,8 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// Credentials authenticate a command to a secured server, and name the certificate authority that
-// the command trusts.
+// Credentials authenticate a command to a secured server, and name the CA that the command trusts.
 type Credentials struct {
 	CertFile, CAFile string
 	// keyFile names a file with an API key, and key is the API key itself. The key is never taken
@@ -103,8 +102,8 @@ func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, 
 }
 
 // tlsConfig returns a configuration that presents the client certificate, if c has one. It trusts
-// the system's certificate authorities, those in c.CAFile, and the issuers that are stored with the
-// client certificate.
+// the system's root CAs, the CAs in c.CAFile, and the issuers that are stored with the client
+// certificate.
 func (c Credentials) tlsConfig() (*tls.Config, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
@@ -114,7 +113,7 @@ func (c Credentials) tlsConfig() (*tls.Config, error) {
 	if c.CAFile != "" {
 		text, err := os.ReadFile(c.CAFile)
 		if err != nil {
-			return nil, fmt.Errorf("read the certificate authority: %w", err)
+			return nil, fmt.Errorf("read the CA certificate: %w", err)
 		}
 		if !roots.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("%s has no certificate in PEM format", c.CAFile)

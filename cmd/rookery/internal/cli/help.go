@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// AddGroup adds commands to root, and lists them under the heading title in its help. Cobra calls
+// AddGroup adds commands to root, and lists them under the given title in its help. Cobra calls
 // such a section of the help a group. Elsewhere in this package, a group is a command that only
 // holds subcommands (see [IsGroup]).
 func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -24,8 +24,8 @@ func WithLongHelp(cmd *cobra.Command, details string) *cobra.Command {
 	return cmd
 }
 
-// inheritExamples gives each command that has no examples the lines of its group's examples that
-// invoke it. This lets a group have one continuous example, which tests run from the first line to
+// inheritExamples fills in missing examples: a command gets the lines that invoke it in its group's
+// example. This lets a group have one continuous example, which tests run from the first line to
 // the last.
 func inheritExamples(group *cobra.Command) {
 	for _, cmd := range group.Commands() {

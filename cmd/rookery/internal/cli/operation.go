@@ -78,8 +78,8 @@ func (o Operation) Run(cmd *cobra.Command, result any) error {
 	return o.Wait(cmd, id, interrupted.Done(), result)
 }
 
-// Wait shows the progress of an operation until it ends, and decodes its result. If the channel
-// cancel, which may be nil, is closed, Wait asks the server to cancel the operation, and keeps
+// Wait shows the progress of an operation until it ends, and decodes its result. If the cancel
+// channel, which may be nil, is closed, Wait asks the server to cancel the operation, and keeps
 // waiting for it to end. The error for a canceled operation wraps [ErrCanceled].
 func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan struct{}, result any) error {
 	idParams := url.Values{"id": {operationID}}

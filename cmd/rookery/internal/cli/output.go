@@ -177,7 +177,7 @@ func showRows(cmd *cobra.Command, rows []any, tableFormat string) error {
 // ShowResults prints a list of results from the server. The formats json and ndjson show each
 // result in full; for a terminal, ShowResults first escapes the control characters, and so
 // overwrites the elements of the caller's slice. For the other formats, it decodes each result into
-// a T, passes that to the function row, and prints the returned value.
+// a T, passes that to the row callback, and prints the returned value.
 //
 // tableFormat is the format to use for a table: "table", which truncates long values, or
 // [FullTable].

@@ -68,9 +68,9 @@ const errorBytesMax = 16 << 20
 //
 // Do returns a [*RemoteError] for a status of 300 or above, and also for an HTML page, which
 // suggests that the address belongs to another kind of server. An HTML attachment, recognized by
-// the header Attachment-Hash, is not such a page. The error has the server's message if the body is
-// an error of the API. Otherwise it describes the response, and quotes the body only if that is one
-// line of plain text.
+// the header Attachment-Hash, is not such a page. The error carries the server's message if the
+// body is an error of the API. Otherwise it describes the response, and quotes the body only if
+// that is one line of plain text.
 func Do(req *http.Request) (*http.Response, error) {
 	resp, err := sendRequest(req)
 	if err != nil {

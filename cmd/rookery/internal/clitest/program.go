@@ -14,7 +14,7 @@ import (
 // A Program builds a command tree. Each run needs a new tree, because flags keep their values.
 type Program func() *cobra.Command
 
-// NewProgram returns a program that has only the commands that the given functions return.
+// NewProgram returns a program with only the commands from the given constructors.
 func NewProgram(constructors ...func() []*cobra.Command) Program {
 	return func() *cobra.Command {
 		root := &cobra.Command{Use: "rookery"}

@@ -80,8 +80,7 @@ var (
 	partialIndexNamePattern = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
 )
 
-// complete returns the last word of text and the candidates that can replace it, which are the ones
-// that begin with that word, ignoring case.
+// complete returns the last word of text and the candidates that begin with it, ignoring case.
 //
 // After "from index", the candidates are index names, in the quotes that the user has opened or
 // else in single quotes. After "from" and ".schema", they are collections. Anywhere else they are

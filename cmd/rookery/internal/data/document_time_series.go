@@ -119,7 +119,7 @@ func newTimeSeriesAppendCommand() *cobra.Command {
 }
 
 // newTimeSeriesDeleteCommand returns "time-series delete". The command first reads a page of one
-// entry, only to learn how many entries the range has.
+// entry, only to learn how many entries the range contains.
 func newTimeSeriesDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",

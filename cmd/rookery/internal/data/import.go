@@ -30,8 +30,7 @@ type importFlags struct {
 }
 
 // importParameters lists the URL parameters of the import route whose values come unchanged from a
-// flag. The field name is the name of the parameter; the flag has that name in kebab case (see
-// flagName).
+// flag. Each flag is named after its parameter, in kebab case (see flagName).
 var importParameters = []struct {
 	name, usage string
 	repeated    bool

@@ -16,8 +16,9 @@ const (
 	// importEndTimeout is how long the command waits for the server to finish its last transaction
 	// after an interruption.
 	importEndTimeout = 5 * time.Second
-	// importFailedPollsMax is the number of consecutive polls that find the server unreachable,
-	// while the upload makes no progress, after which the server is considered lost.
+	// importFailedPollsMax is the number of consecutive failed polls after which the server is
+	// considered lost. A poll fails if the server is unreachable and the upload has made no
+	// progress.
 	importFailedPollsMax = 4
 )
 
@@ -35,9 +36,9 @@ type importWatcher struct {
 // server becomes unreachable, which the upload request would not notice while it is blocked on
 // standard input.
 //
-// The argument content is the reader from which the upload request takes the file. The server
-// counts as reachable if it responds to a poll, even with an error, or if the request has read more
-// of the file since the previous poll.
+// The upload request reads the file through the given progressReader. The server counts as
+// reachable if it responds to a poll, even with an error, or if the request has read more of the
+// file since the previous poll.
 func watchImport(ctx context.Context, db cli.Remote, id string, content *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -108,7 +109,7 @@ type progressReader struct {
 	bytesRead atomic.Int64
 
 	mu  sync.Mutex    // mu guards bar, because a request can end while its body is still being read.
-	bar *cli.Progress // nil after the method end has been called
+	bar *cli.Progress // nil after end() has been called
 }
 
 func (r *progressReader) Read(p []byte) (int, error) {

@@ -59,8 +59,8 @@ func (r *importRun) importAll(names []string) error {
 }
 
 // importOne imports a file. If the file can be read twice, a first pass determines the types of CSV
-// columns, unless --single-pass is set. The files in remaining are not imported here; they only
-// appear in the command that is printed for resuming a stopped import.
+// columns, unless --single-pass is set. The remaining files are not imported here; they only appear
+// in the command that is printed for resuming a stopped import.
 func (r *importRun) importOne(ctx context.Context, file importFile, remaining []importFile) error {
 	params, o, err := r.flags.params(file)
 	if err != nil {

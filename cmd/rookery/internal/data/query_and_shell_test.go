@@ -10,8 +10,7 @@ import (
 )
 
 // The order of the steps matters: the first query creates the auto-index that --explain names
-// later. In the format spreadsheet, an apostrophe keeps a header that begins with @ from being run
-// as a formula.
+// later.
 func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
@@ -31,6 +30,7 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 		weightQuery, "-p", "least=1", "-o", "table")
 	wantOutput("", weightQuery, "-p", "least=5", "-o", "table")
 	wantOutput("", weightQuery, "-p", "least=5", "-o", "csv")
+	// An apostrophe keeps a header that begins with @ from being run as a formula.
 	wantOutput("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
 	wantOutput("[]\n", weightQuery, "-p", "least=5", "-o", "json")
 	// A parameter value that is not valid JSON, such as Cedar, is sent as a string.

@@ -87,8 +87,8 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	return cli.ShowList(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
 }
 
-// getRevision returns a revision of a document, and its metadata. The argument revision is a change
-// vector, or a number where 1 is the newest revision.
+// getRevision returns a revision of a document, and its metadata. The revision is given as a change
+// vector, or as a number where 1 is the newest revision.
 //
 // A lookup by change vector does not send id, so getRevision checks that the result belongs to that
 // document. A revision of another document, an empty result and a 404 all yield the same "no

@@ -42,7 +42,7 @@ values. The figures come from a sample that is spread over the whole collection,
 				return err
 			}
 			if flags.sample < 1 || flags.sample > schema.SampleMax {
-				return cli.Usagef("--sample can be 1 to %d", schema.SampleMax)
+				return cli.Usagef("--sample must be from 1 to %d", schema.SampleMax)
 			}
 			return showSchemas(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr(), db, strings.Join(args[1:], ""), flags)
 		},

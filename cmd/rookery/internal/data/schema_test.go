@@ -28,7 +28,7 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	check(`{"Path":"Seen[]","Count":1,"Types":{"string":1},"Samples":["Bern"]}`, "", "", "", "schema", db, "herons", "--json")
 	check("Herons: 3 documents, 2 sampled", "", "", "", "schema", db, "--sample=2")
 	check("", "", `did you mean "Herons"?`, "", "schema", db, "Heron")
-	check("", "", "--sample can be", "", "schema", db, "--sample=0")
+	check("", "", "--sample must be", "", "schema", db, "--sample=0")
 	check("Herons: 3 documents\n", "", "", ".schema Herons\n", "shell", db)
 	const hint = `hint: No document in Herons has the field "Weihgt". Did you mean "Weight"?`
 	// The default output format uses the route for streaming queries, and "-o table" uses the

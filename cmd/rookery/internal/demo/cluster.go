@@ -59,7 +59,7 @@ type clusterDemo struct {
 	network transport.Switch
 	client  demoClient
 
-	mu    sync.Mutex // guards nodes, and the field running of each node
+	mu    sync.Mutex // guards nodes, and demoNode.running
 	nodes []*demoNode
 }
 
@@ -67,7 +67,7 @@ type clusterDemo struct {
 // once is set, it then reads console commands from standard input and runs them.
 func runClusterDemo(cmd *cobra.Command, address string, n int, once bool) error {
 	if n > nodesMax {
-		return cli.Usagef("--nodes can be 1 to %d", nodesMax)
+		return cli.Usagef("--nodes must be from 1 to %d", nodesMax)
 	}
 	dir, err := os.MkdirTemp("", "rookery-demo-")
 	if err != nil {

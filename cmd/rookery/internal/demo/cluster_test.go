@@ -122,7 +122,7 @@ func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 // lines after it are the expected output, and "…" matches any text.
 func TestDemoCluster_FollowsTheGuide(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits a minute for the observer")
+		t.Skip("waits a minute for the observer")
 	}
 	t.Parallel()
 	guide, err := os.ReadFile("../../../../docs/guides/failover.md")

@@ -124,8 +124,8 @@ func freeAddress(address string) string {
 	return address
 }
 
-// runExamples creates the sample database on the server at the URL base, prints the example queries
-// with their results, and deletes the auto-indexes that they created.
+// runExamples creates the sample database on the server at the given URL, prints the example
+// queries with their results, and deletes the auto-indexes that they created.
 func runExamples(ctx context.Context, out io.Writer, base string) error {
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := cli.Call(ctx, http.MethodPut, base+"/admin/databases?name="+demoDatabase+"&replicationFactor=1", record); err != nil {

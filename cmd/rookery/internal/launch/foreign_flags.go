@@ -10,8 +10,8 @@ import (
 )
 
 // foreignFlags lists flags that users know from other servers, with a hint at the Rookery
-// equivalent. The field names holds the flags that share a hint. They are separated by spaces, and
-// are in lower case without dashes or underscores.
+// equivalent. Flags that share a hint are separated by spaces, and are in lower case without dashes
+// or underscores.
 var foreignFlags = []struct{ names, hint string }{
 	{"p port httpport", "the port is part of the address, as in --ServerUrl=http://127.0.0.1:9090"},
 	{

@@ -111,7 +111,7 @@ func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 		// ::1 first. An address that was set explicitly is bound exactly as given.
 		if cfg.Origin("ServerUrl").Source == config.Default && endpoint.Host == "127.0.0.1" {
 			if l, err = listen.WithIPv6(l); err != nil {
-				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", endpoint.String())
+				log.Warn("another program is using this port on ::1: use 127.0.0.1 instead of localhost", "url", endpoint.String())
 			}
 		}
 		listeners = append(listeners, l)

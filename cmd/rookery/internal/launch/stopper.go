@@ -38,7 +38,7 @@ func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
 }
 
 // RequestStop makes Wait return, and does not block. The node calls it, as Options.RequestStop,
-// when a client sends the route /admin/console a script that asks the process to exit.
+// when a client requests an exit with a script sent to /admin/console.
 func (s *Stopper) RequestStop() {
 	select {
 	case s.stopRequests <- struct{}{}:

@@ -57,7 +57,7 @@ Prints one line per environment and per problem. Exits with 1 if it finds a prob
 // a change vector.
 const placeholderDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 
-// check verifies all environments at or below dir, including those of indexes.
+// check verifies all environments at or below dir, including index environments.
 func check(out io.Writer, fsys vfs.FS, dir string) error {
 	dirs, err := findEnvironments(fsys, dir)
 	if err == nil {

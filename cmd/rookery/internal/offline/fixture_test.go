@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-// program has only the commands of this package.
+// program contains only the commands of this package.
 var program = clitest.Program(func() *cobra.Command {
 	root := clitest.NewProgram(Commands)()
 	AddHints(root)

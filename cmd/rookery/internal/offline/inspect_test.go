@@ -50,8 +50,7 @@ func TestInspectStorage_PartsAddUpToDataFileSize(t *testing.T) {
 	}
 }
 
-// The command reads the real disk, so the test copies the database there. The word "catalog" in the
-// output would mean that the command dumped the whole environment instead of one page.
+// The command reads the real disk, so the test copies the database there.
 func TestInspect_ShowsOnePage(t *testing.T) {
 	t.Parallel()
 	disk, dir := newDiskWithDatabase(t, "data/Databases/shop"), t.TempDir()
@@ -72,6 +71,8 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 		cmd.SetErr(&out)
 		cmd.SetArgs([]string{filepath.Join(dir, "data"), "--page", page})
 		err := cmd.ExecuteContext(t.Context())
+		// The word "catalog" in the output would mean that the command dumped the whole environment
+		// instead of one page.
 		if !strings.Contains(out.String(), want) || strings.Contains(out.String(), "catalog") {
 			t.Errorf("page %s: output %q, want it to contain %q and no dump of the catalog", page, out.String(), want)
 		}

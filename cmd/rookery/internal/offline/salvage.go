@@ -97,8 +97,8 @@ func readSalvageKey(name string, stdin io.Reader) (encryptionFunc, error) {
 	return salvage.WithKey([salvage.KeyBytes]byte(key)), nil
 }
 
-// salvageError is an error with an explicit exit code. The codes of salvage differ from those of
-// other commands: 1 means that damage was found, and 2 that salvage could not do its work.
+// salvageError is an error with an explicit exit code. Salvage has its own codes: 1 means that
+// damage was found, and 2 that salvage could not do its work.
 type salvageError struct {
 	err  error
 	code int

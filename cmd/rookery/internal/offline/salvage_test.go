@@ -59,7 +59,7 @@ func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 		s := salvager{w: &output, fs: disk, encryption: encryption}
 		err := s.salvageAll("data", outDir)
 		if salvageErr, ok := errors.AsType[*salvageError](err); !ok || salvageErr.code != cli.ExitUsage || !strings.Contains(err.Error(), wantFailedCount+" of 4") {
-			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", label, err, wantFailedCount)
+			t.Errorf("%s: got %v, want %s of 4 databases reported as not salvaged", label, err, wantFailedCount)
 		}
 		for _, name := range wantSalvaged {
 			dump, err := vfs.ReadFile(disk, path.Join(outDir, "Databases", name, salvage.DocumentsName))

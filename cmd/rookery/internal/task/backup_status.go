@@ -23,7 +23,7 @@ type backupStatus struct {
 }
 
 // scheduleStatus is the state of one schedule. LastProven is when a restore drill last passed, and
-// Running is nil unless the schedule is at work.
+// Running is nil unless the schedule is running.
 type scheduleStatus struct {
 	TaskID               json.Number
 	Name, State, Owner   string

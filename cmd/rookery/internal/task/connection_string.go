@@ -50,9 +50,9 @@ func newConnectionStringCommand() *cobra.Command {
 	return cmd
 }
 
-// newConnectionStringActionCommand returns a command that calls action with the name of a
-// connection string and the value of --type as kind. The kind may be empty unless two connection
-// strings have that name.
+// newConnectionStringActionCommand returns a command that calls action with a connection string's
+// name and its kind (the value of --type). The kind may be empty unless two connection strings have
+// that name.
 func newConnectionStringActionCommand(
 	verb, short string, action func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
 ) *cobra.Command {

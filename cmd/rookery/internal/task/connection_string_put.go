@@ -164,7 +164,7 @@ func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
 	for i, option := range f.options {
 		key, value, ok := strings.Cut(option, "=")
 		if !ok || key == "" || strings.Contains(key, ";") {
-			return nil, cli.Usagef("--option number %d is not KEY=VALUE", i+1)
+			return nil, cli.Usagef("--option number %d must have the form KEY=VALUE", i+1)
 		}
 		pairs = append(pairs, [2]string{key, value})
 	}
@@ -197,7 +197,7 @@ func (f *connectionFlags) buildSQL(text, factory, userKey string) (c connection.
 func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" { // Do not return the parse error, which would quote the password.
-		return nil, cli.Usagef("the URL is not like postgres://USER@HOST:PORT/DATABASE")
+		return nil, cli.Usagef("the URL must have the form postgres://USER@HOST:PORT/DATABASE")
 	}
 	password, _ := u.User.Password()
 	f.user, f.password = cmp.Or(f.user, u.User.Username()), cmp.Or(f.password, password)
@@ -219,7 +219,7 @@ func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list stri
 			return c, err
 		}
 		if c.Database != "" && !strings.EqualFold(c.Database, remote.Name) {
-			return c, cli.Usagef("--rookery names the databases %q and %q: all URLs must lead to one", c.Database, remote.Name)
+			return c, cli.Usagef("--rookery names the databases %q and %q: all URLs must name the same database", c.Database, remote.Name)
 		}
 		c.Database, c.URLs = remote.Name, append(c.URLs, remote.Server().BaseURL)
 	}
@@ -264,7 +264,7 @@ func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers str
 func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "amqp" && u.Scheme != "amqps" {
-		return connection.String{}, cli.Usagef("--rabbitmq is not a URL like amqps://USER@HOST/VHOST")
+		return connection.String{}, cli.Usagef("--rabbitmq must be a URL such as amqps://USER@HOST/VHOST")
 	}
 	if password, _ := u.User.Password(); f.user != "" || f.password != "" {
 		u.User = url.UserPassword(cmp.Or(f.user, u.User.Username()), cmp.Or(f.password, password))

@@ -8,8 +8,8 @@ import (
 )
 
 // The arguments of wantOutput are the standard input, text that the output must contain, the
-// subcommand and its arguments. A subcommand of two words, such as "task list", names another
-// command group than "connection-string". Every password contains "hunter", which must never be
+// subcommand and its arguments. A subcommand of two words, such as "task list", names a command
+// group other than "connection-string". Every password contains "hunter", which must never be
 // printed.
 //
 // The output of "show" has *** in place of the password. It can be put back under the same name,

@@ -116,9 +116,9 @@ func (k deadLetterKind) list(cmd *cobra.Command, db cli.Remote, name string, fla
 	return page.Results, nil
 }
 
-// newDeadLetterChangeCommand returns the command "retry" or "discard", as the argument verb
-// selects. The command acts on the dead letters with the given IDs, or on all of them. It prints
-// label and the number of affected dead letters.
+// newDeadLetterChangeCommand returns the command "retry" or "discard", depending on verb. The
+// command acts on the dead letters with the given IDs, or on all of them. It prints label and the
+// number of affected dead letters.
 func newDeadLetterChangeCommand(kind deadLetterKind, verb, short, label string) *cobra.Command {
 	var all bool
 	path := kind.changePath + "/" + verb

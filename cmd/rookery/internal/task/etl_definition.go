@@ -38,7 +38,7 @@ func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 }
 
 // etlObject is a JSON object in an ETL definition or request. It is a map rather than a struct, so
-// that the properties that the command does not know survive a change.
+// that unknown properties survive a change.
 type etlObject = map[string]any
 
 // definition returns the definition from --file or from the existing task, with the other flags

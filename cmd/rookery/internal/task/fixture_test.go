@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-// program has only the commands of this package.
+// program contains only the commands of this package.
 var program = clitest.NewProgram(Commands, func() []*cobra.Command {
 	return []*cobra.Command{NewSubscribeCommand()}
 })

@@ -83,9 +83,8 @@ func (s *queueSinkStatus) row() any {
 	}{s.Name, s.Target.Driver, s.ConnectionString, s.Details.Status, s.Owner, s.Processed, lag, s.Details.DeadLetters, s.Details.Reason}
 }
 
-// getQueueSinks returns the status of all queue sinks as raw JSON. The argument name does not
-// filter them: it only selects the sink whose task ID is returned as id, which is 0 if no sink has
-// that name.
+// getQueueSinks returns the status of all queue sinks as raw JSON. It also returns the task ID of
+// the named sink, or 0 if there is none.
 func getQueueSinks(ctx context.Context, db cli.Remote, name string) (sinks []json.RawMessage, id uint64, err error) {
 	var resp struct{ Tasks []json.RawMessage }
 	if err := db.Get(ctx, "/tasks/status", nil, &resp); err != nil {

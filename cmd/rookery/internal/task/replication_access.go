@@ -129,8 +129,8 @@ func (f *grantFlags) registerCertificateFile(cmd *cobra.Command, db cli.Remote, 
 // a certificate whose key is lost.
 //
 // In the server's response, PublicKey is the certificate for the hub, and Certificate is a PFX file
-// with the private key, for the sink. If this command was given a certificate authority to trust
-// (--ca or ROOKERY_CA), the sink's file includes that authority.
+// with the private key, for the sink. If this command was given a CA certificate to trust (--ca or
+// ROOKERY_CA), the sink's file includes it.
 func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, hubMode string) (err error) {
 	config := sinkConfig{Format: sinkConfigFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(hubMode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }

@@ -71,7 +71,7 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 		case a.Database == "":
 			return peer, cli.Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
 		case peer.Database != "" && !strings.EqualFold(peer.Database, a.Database):
-			return peer, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster",
+			return peer, cli.Usagef("the URLs name the databases %s and %s: all URLs must name the same database, on nodes of one cluster",
 				peer.Database, a.Database)
 		}
 		peer.Database, peer.URLs = a.Database, append(peer.URLs, a.Server)
@@ -79,8 +79,8 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 	return peer, f.readCredentials(&peer)
 }
 
-// readCredentials stores in peer the API key, the certificate authority and the client certificate
-// from the files that the flags name.
+// readCredentials stores in peer the API key, the CA certificate and the client certificate from
+// the files that the flags name.
 func (f *linkFlags) readCredentials(peer *peerConnectionString) error {
 	// Every API key begins with "rk1-". Reject a value that is the key itself rather than a file
 	// name, because the error of os.ReadFile would print it.

@@ -43,7 +43,7 @@ func (c *sinkConfig) write(name string) error {
 func readSinkConfig(name string) (c sinkConfig, err error) {
 	text, err := os.ReadFile(name)
 	if err == nil && (json.Unmarshal(text, &c) != nil || c.Format != sinkConfigFormat) {
-		err = fmt.Errorf("%s is not a file of 'rookery replication hub grant'", name)
+		err = fmt.Errorf("%s was not written by 'rookery replication hub grant'", name)
 	}
 	return c, err
 }
@@ -116,11 +116,11 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	})
 }
 
-// configAndPeerFromFile reads a file of "replication hub grant", and derives from it the connection
-// string for the hub. The flags --url and --to-ca override the file.
+// configAndPeerFromFile reads a file written by "replication hub grant", and derives from it the
+// connection string for the hub. The flags --url and --to-ca override the file.
 func (f *sinkFlags) configAndPeerFromFile(name string) (config sinkConfig, peer peerConnectionString, err error) {
 	if f.certFile+f.apiKeyFile != "" {
-		return config, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
+		return config, peer, cli.Usagef("the file contains the sink's certificate: leave out --to-cert and --to-key-file")
 	}
 	if config, err = readSinkConfig(name); err != nil {
 		return config, peer, err

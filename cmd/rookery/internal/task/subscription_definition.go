@@ -89,7 +89,7 @@ func subscriptionFlagValue(cmd *cobra.Command, name string, zero any) (any, erro
 	case time.Duration:
 		d, err := cmd.Flags().GetDuration(name)
 		if d < 0 {
-			err = cli.Usagef("--%s is negative: expected a duration such as 30s", name)
+			err = cli.Usagef("--%s must not be negative: expected a duration such as 30s", name)
 		}
 		return cli.FormatTimeSpan(d), err
 	}

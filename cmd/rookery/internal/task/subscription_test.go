@@ -68,7 +68,7 @@ func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 	wantSubscriptionMatch(`^Subscription "a/b 100% \\u202e🐦" created`, "create", "from Herons", "--retries", "1", "--visibility-timeout", "90s", "--order-by", "Name")
 	wantMatch(`Name +State +Owner +Workers +Lag .*\na/b 100%  🐦 +NoWorker +A +0 +3 `, "subscription", "list", address, "-o", "table")
 	wantSubscriptionMatch(`^error: nothing to change`, "update")
-	wantSubscriptionMatch(`^error: --retry-after is negative`, "update", "--retry-after", "-1s")
+	wantSubscriptionMatch(`^error: --retry-after must not be negative`, "update", "--retry-after", "-1s")
 	wantSubscriptionMatch(`unchanged`, "update", "--retries", "1")
 	wantSubscriptionMatch(`updated`, "update", "from Herons where Weight > 1", "--order-by", "")
 	wantSubscriptionMatch(`\\u202e.*Weight > 1.*"VisibilityTimeout": "00:01:30`, "show")

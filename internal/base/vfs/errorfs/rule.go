@@ -63,8 +63,8 @@ func From(n int, err error, kinds ...Kind) Rule {
 	return countingRule(err, kinds, func(i int) bool { return i >= n })
 }
 
-// countingRule returns a rule that numbers the operations of the given kinds from 0, and fails an
-// operation with err if fails returns true for its number.
+// countingRule returns a rule that counts operations of the given kinds from 0, and injects err
+// into operation i if fails(i) is true.
 func countingRule(err error, kinds []Kind, fails func(i int) bool) Rule {
 	next := 0
 	return func(op Op) error {

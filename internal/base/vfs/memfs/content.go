@@ -26,7 +26,7 @@ func (c *content) unshare() {
 func (c *content) resize(size int64) {
 	old := len(c.bytes)
 	if int(size) <= old {
-		// No copy is needed, because each content that shares the bytes has its own slice length.
+		// No copy is needed, because each copy that shares the bytes has its own slice length.
 		c.bytes = c.bytes[:size]
 		return
 	}

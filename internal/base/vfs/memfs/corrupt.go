@@ -25,7 +25,7 @@ func (d *disk) files() map[string]*node {
 	return found
 }
 
-// Corrupt passes a copy of the named file's contents to the function modify, and durably replaces
+// Corrupt passes a copy of the named file's contents to the modify callback, and durably replaces
 // the contents with the result. modify may change the copy in place. Corrupt simulates damage from
 // outside, and does not count as an operation. Existing mappings reflect the change if the length
 // stays the same.
@@ -37,7 +37,7 @@ func (f *FS) Corrupt(name string, modify func([]byte) []byte) {
 	defer f.mu.Unlock()
 	invariant.Assert(!f.isRecording, "corrupt %q while recording", name)
 	n, err := f.find(name)
-	invariant.Assert(err == nil && !n.isDir, "corrupt %q, which is not a file", name)
+	invariant.Assert(err == nil && !n.isDir, "cannot corrupt %q: not a file", name)
 	bytes := modify(slices.Clone(n.current.bytes))
 	f.disk.used += int64(len(bytes)) - n.size
 	n.size = int64(len(bytes))

@@ -312,7 +312,7 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 	})
 }
 
-// wantPastState fails the test unless the length of survived, and each of its sectors, come from
+// wantPastState fails the test unless the surviving file's length and sectors all come from
 // pastStates, the contents of the file since its last sync. The mode SyncedOnly allows only the
 // first of these states, and AllWritten only the last.
 func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, pastStates [][]byte) {

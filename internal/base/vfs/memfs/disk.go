@@ -24,9 +24,9 @@ type disk struct {
 	crashable bool
 }
 
-// A dirChange is one change to directory entries: it removes oldName from the directory from, and
-// links node as newName in the directory to. For a creation, from is nil; for a removal, to is nil;
-// a rename has both.
+// A dirChange is one change to directory entries: it removes oldName from the source directory, and
+// links node as newName in the destination directory. A creation has a nil source, a removal has a
+// nil destination, and a rename has both.
 type dirChange struct {
 	from, to         *node
 	oldName, newName string

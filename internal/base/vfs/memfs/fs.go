@@ -266,9 +266,9 @@ func (f *FS) Rename(oldName, newName string) error {
 	return err
 }
 
-// checkRename returns an error if a node cannot be renamed into toDir. The parameter moved is that
-// node, and the parameter replaced is the node that has the new name now, or nil. A rename can
-// replace an existing node only if both nodes are files.
+// checkRename returns an error if the moved node cannot be renamed into toDir. The replaced node is
+// nil if the new name is unused. A rename can replace an existing node only if both nodes are
+// files.
 func checkRename(moved, toDir, replaced *node) error {
 	if !toDir.isDir {
 		return errNotDirectory

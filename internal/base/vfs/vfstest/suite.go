@@ -240,8 +240,6 @@ func testDiscard(d *disk) {
 	d.wantEqual(string(all[vfs.AlignBytes-6:vfs.AlignBytes])+string(all[2*vfs.AlignBytes:][:6]), "beforebehind")
 }
 
-// testMapping overwrites "before" with "after", which is one byte shorter, so the mapping must then
-// show "aftere".
 func testMapping(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Truncate(3 * vfs.AlignBytes))
@@ -251,6 +249,7 @@ func testMapping(d *disk) {
 	d.wantEqual(len(m.Bytes()), 2*vfs.AlignBytes)
 	d.wantEqual(string(m.Bytes()[vfs.AlignBytes:][:6]), "before")
 	d.write(f, "after", vfs.AlignBytes)
+	// "after" has overwritten all but the last byte of "before".
 	d.wantEqual(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
 	d.must(f.Close())
 	d.must(d.Remove(d.path("file")))
