@@ -112,7 +112,7 @@ func (g Grant) Level(database string) Level {
 	return ""
 }
 
-// MayManage reports whether g may create, change or delete a credential whose grant is target. That
+// MayManage reports whether g may create, change or delete a credential with the target grant. That
 // requires at least Operate, and a clearance no lower than target.Clearance, which prevents
 // privilege escalation.
 func (g Grant) MayManage(target Grant) bool {

@@ -18,10 +18,10 @@ const (
 	challengeHTTP       = "http-01"
 )
 
-// solveChallenges has the CA validate all names of an order, except those whose validation an
-// earlier attempt has already started. It sets all DNS records before it requests any validation. A
-// wildcard and its base domain use the same record name, so that name should have both values
-// before the CA looks it up for either.
+// solveChallenges asks the CA to validate each name in an order, unless an earlier attempt already
+// did. It sets all DNS records before it requests any validation. A wildcard and its base domain
+// use the same record name, so that name should have both values before the CA looks it up for
+// either.
 func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []txtRecord

@@ -24,7 +24,7 @@ import (
 
 // Options specifies which certificate to order, and how. Transport, Now and Logger are required. Of
 // the embedded settings, Directory is the URL of the CA, and Hook, called the hook in this package,
-// is an optional program of the operator that sets and removes TXT records in the DNS.
+// is an optional operator-supplied program that sets and removes TXT records in the DNS.
 type Options struct {
 	config.ACME
 	Transport http.RoundTripper // see NewTransport
@@ -46,7 +46,7 @@ var dnsNamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-
 // New validates the options and returns a client. It sends no request.
 func New(opts Options) (*Client, error) {
 	if u, err := url.Parse(opts.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
-		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", opts.Directory)
+		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q must be an https URL", opts.Directory)
 	}
 	if len(opts.Names) == 0 || len(opts.Names) > namesMax {
 		return nil, errcode.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
@@ -65,7 +65,7 @@ func New(opts Options) (*Client, error) {
 			address = net.JoinHostPort(address, "53")
 		}
 		if _, err := netip.ParseAddrPort(address); err != nil {
-			return nil, fmt.Errorf("the resolver %q is not an IP address with an optional port", address)
+			return nil, fmt.Errorf("the resolver %q must be an IP address with an optional port", address)
 		}
 		c.resolvers = append(c.resolvers, newResolver(address))
 	}

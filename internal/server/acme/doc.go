@@ -5,7 +5,7 @@
 //
 // Start at Client.Obtain (client.go). The progress of an order is a State (state.go), which is
 // saved before every request that cannot be repeated without cost. Any client with the same Store
-// can therefore resume an interrupted order. order.go has the steps of an order, challenge.go
+// can therefore resume an interrupted order. order.go contains the steps of an order, challenge.go
 // solves the challenges, and renewal.go schedules the next order.
 //
 // Only Client.Listen starts a goroutine. The package knows nothing about the cluster, and leaves it

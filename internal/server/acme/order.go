@@ -181,7 +181,7 @@ func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Orde
 }
 
 // downloadAndSave downloads the certificate of a valid order, removes the order's TXT records, and
-// replaces the saved state with one that has the certificate and no order.
+// replaces the saved state with the certificate and no order.
 func (a *attempt) downloadAndSave(ctx context.Context, o protocol.Order) error {
 	chains, err := a.ca.GetCertificateChain(ctx, a.account, o.Certificate)
 	if err != nil {
@@ -196,7 +196,7 @@ func (a *attempt) downloadAndSave(ctx context.Context, o protocol.Order) error {
 		return err
 	}
 	if len(chains) == 0 {
-		return errcode.ACMERejected.Errorf("the authority has sent no certificate")
+		return errcode.ACMERejected.Errorf("the certificate authority sent no certificate")
 	}
 	text := slices.Concat(chains[0].ChainPEM, []byte("\n"), keyText)
 	pair, err := cert.ParsePair(text, "", "the authority's response")

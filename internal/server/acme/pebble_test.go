@@ -114,7 +114,7 @@ func (h *harness) obtain() (acme.State, *x509.Certificate) {
 	return state, pair.Leaf
 }
 
-// wantFailure calls Obtain, checks that it fails with the error code want, and returns the error
+// wantFailure calls Obtain, checks that it fails with the wanted error code, and returns the error
 // message.
 func (h *harness) wantFailure(want *errcode.Descriptor) string {
 	h.t.Helper()
@@ -178,7 +178,7 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	text := h.wantFailure(errcode.ACMENoChallenge)
 	match := regexp.MustCompile(`(\S+)\. IN TXT "([^"]+wildcard)"`).FindStringSubmatch(text)
 	if match == nil {
-		t.Fatal(text)
+		t.Fatalf("error = %s, want it to show the persistent record", text)
 	}
 	p.SetTXT(match[1], match[2])
 	state, _ := h.obtain()
@@ -191,12 +191,11 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 }
 
 // The same order is resumed after the hook has failed, and after a record was missing from one
-// resolver. The failing hook is the Unix command `false`. The last check is separate: the CA
-// rejects the name blocked.test, which is on its blocklist.
+// resolver.
 func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
-	h.settings.Hook.Path = "false"
+	h.settings.Hook.Path = "false" // the Unix command that always fails
 	h.wantFailure(errcode.ProgramFailed)
 	h.settings.Hook, h.settings.DNSTimeout = p.Hook, time.Second
 	// the second resolver never gets the record
@@ -205,6 +204,7 @@ func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	h.settings = p.Settings("db.test")
 	h.obtain()
 	wantOrders(t, p, 1)
+	// This name is on the CA's blocklist.
 	newHarness(t, p, "blocked.test").wantFailure(errcode.ACMERejected)
 }
 
@@ -253,12 +253,12 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	}
 }
 
-// The test drops the response to the request that creates the order. /order-plz is Pebble's path
-// for that request.
+// The test drops the response to the request that creates the order.
 func TestPebble_LostResponseDoesNotDuplicateOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
 	h.onStep = func(stepName string) error {
+		// /order-plz is Pebble's path for creating an order.
 		if stepName != "after /order-plz 201" {
 			return nil
 		}

@@ -89,7 +89,7 @@ func (s *State) Pair() (*cert.Pair, error) {
 	return cert.ParsePair(s.Certificate, "", "the saved public certificate")
 }
 
-// Due reports whether Obtain has work to do at the time now.
+// Due reports whether Obtain has work to do at the given time.
 func (s *State) Due(now time.Time) bool {
 	return !now.Before(s.NotBefore) && (s.Order != nil || !now.Before(s.RenewAt) || !now.Before(s.AskAt))
 }

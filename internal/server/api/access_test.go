@@ -112,8 +112,8 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 }
 
 // For each grant, the test creates an API key and uses it in both ways: client sends a bearer
-// token, and studio sends the cookie of a Studio session. Both must reach exactly the routes that
-// require at most the permission highest. The routes' handlers are replaced by one that responds
+// token, and studio sends the cookie of a Studio session. Both must reach exactly the routes
+// allowed by the grant's highest permission. The routes' handlers are replaced by one that responds
 // with 204.
 func TestAPIKeys_PermissionsApplyToEveryRoute(t *testing.T) {
 	tiertest.Medium(t)

@@ -87,7 +87,7 @@ func refusalReason(err error) string {
 // extraAuditedRoutes and for administrative changes: routes that require at least
 // access.AdminDatabase and whose method is not GET or HEAD.
 //
-// The test with HasSuffix only saves building a string for routes that cannot match.
+// The HasSuffix check only avoids building a string for routes that cannot match.
 func isAudited(rt *web.Route) bool {
 	if rt.Permission >= access.AdminDatabase && rt.Method != http.MethodGet && rt.Method != http.MethodHead {
 		return true

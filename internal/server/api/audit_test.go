@@ -32,7 +32,7 @@ func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
 	n.Server.Audit(audit.Entry{Action: "join"})
 	n.Want(http.StatusNotImplemented, "GET", "/admin/audit", "").WantError(t, "NotSupportedException", "Security.AuditLog.FolderPath")
 	if files := strings.Join(disk.Files(), " "); strings.Contains(files, "audit") {
-		t.Error(files)
+		t.Errorf("files = %s, want no audit files", files)
 	}
 }
 
@@ -57,9 +57,8 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 }
 
 // While the audit log cannot be written, its entries wait in memory. Audited requests succeed until
-// audit.BacklogMax entries are waiting, and are refused from then on; the entries with the action
-// "join" only serve to reach that number. Requests that are not audited still work, and so does an
-// operator's DELETE, whose entry is written once there is space again.
+// audit.BacklogMax entries are waiting, and are refused from then on. Requests that are not audited
+// still work, and so does an operator's DELETE, whose entry is written once there is space again.
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
@@ -73,7 +72,7 @@ func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	})
 	const stopIndexingPath = "/databases/db1/admin/indexes/stop"
 	n.Want(http.StatusNoContent, "POST", stopIndexingPath, "")
-	for range audit.BacklogMax {
+	for range audit.BacklogMax { // fill the backlog
 		n.Server.Audit(audit.Entry{Action: "join", Outcome: audit.Succeeded})
 	}
 	n.Want(http.StatusServiceUnavailable, "POST", stopIndexingPath, "").WantError(t, "DatabaseLoadFailureException", "free disk space")

@@ -85,9 +85,8 @@ func TestConnection_RejectsMalformedBodies(t *testing.T) {
 	wantRejected(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
-// A request target is the path and query in the request line. In the cases, 404 means that the ID
-// was accepted but no document has it, 503 that the database does not exist, and 400 that no route
-// matches or that the request line is malformed.
+// In the cases, 404 means that the ID was accepted but no document has it, 503 that the database
+// does not exist, and 400 that no route matches or that the request line is malformed.
 //
 // Error responses must be JSON. Responses with status 400 are exempt, because net/http rejects some
 // malformed request lines itself, in plain text.

@@ -1,6 +1,6 @@
 // Package api serves the HTTP API of a node. It combines the routes of the feature packages
 // (docapi, queryapi, taskapi, clusterapi, monitorapi and securityapi), and implements the
-// middleware that they share. Package web has the types that handlers work with.
+// middleware that they share. Package web defines the types that handlers work with.
 //
 // Start at Handler.dispatch: it checks the Host header, finds the route, rejects cross-origin
 // requests from browsers, authorizes the caller, writes the audit log, opens the database and calls

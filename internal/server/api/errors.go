@@ -296,8 +296,8 @@ func (e *routeError) Error() string {
 
 // maskSecrets redacts the part of the request body that err quotes if it may contain a secret,
 // because clients log their errors. On public routes, such as login, any quoted text is redacted.
-// On administrative routes, the text is redacted if it has a word such as "password". To detect
-// that, the text is passed to config.Redact as if it were the name of a setting.
+// On administrative routes, the text is redacted if it contains a word such as "password". To
+// detect that, the text is passed to config.Redact as if it were the name of a setting.
 func maskSecrets(r *web.Request, err error) {
 	invalid, ok := errors.AsType[*web.InvalidError](err)
 	if !ok || invalid.JSON == "" || r.Route == nil {

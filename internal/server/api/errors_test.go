@@ -53,7 +53,7 @@ func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 		{&executor.MapReduceError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
 		if status, class := api.StatusFor(tc.err); status != tc.status || class != "Raven.Client.Exceptions."+tc.class {
-			t.Errorf("StatusFor(%T) = %d, %s; want the status and exception class that the test case lists", tc.err, status, class)
+			t.Errorf("StatusFor(%T) = %d, %s; want %d, Raven.Client.Exceptions.%s", tc.err, status, class, tc.status, tc.class)
 		}
 	}
 }

@@ -48,10 +48,10 @@ func isHealthCheck(r *web.Request) bool {
 	return false
 }
 
-// changesData reports whether the route writes documents or their extensions. In general, those are
-// the routes that require the write permission. An import requires the admin permission, but
-// counts. Killing an operation or a query requires the write permission, but does not count,
-// because it must remain possible on an excluded node.
+// changesData reports whether the route writes documents or their attachments, counters, time
+// series or revisions. In general, those are the routes that require the write permission. An
+// import requires the admin permission, but counts. Killing an operation or a query requires the
+// write permission, but does not count, because it must remain possible on an excluded node.
 func changesData(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/operations/kill", "/databases/{db}/debug/queries/kill":

@@ -146,7 +146,7 @@ func (h *Handler) addRefreshHeaders(r *web.Request) {
 	}
 }
 
-// isStaleEtag reports whether the etag in a header, which may be quoted, is less than current.
+// isStaleEtag reports whether the possibly quoted etag in a header is older than the current etag.
 func isStaleEtag(header []string, current uint64) bool {
 	if len(header) == 0 {
 		return false

@@ -24,9 +24,9 @@ import (
 // others.
 //
 // A query needs a snapshot of the documents that is newer than its snapshot of the index, so the
-// indexes that the inner requests query are opened first. If any inner request loads documents for
-// a cluster-wide transaction, the snapshot of the documents is taken as for such a load, which
-// makes all the reads linearizable (see docapi.ViewWithGuards).
+// queried indexes are opened first. If any inner request loads documents for a cluster-wide
+// transaction, the snapshot of the documents is taken as for such a load, which makes all the reads
+// linearizable (see docapi.ViewWithGuards).
 func (h *Handler) postMultiGet(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -207,9 +207,9 @@ func decodePath(s string) string {
 	return s
 }
 
-// clusterWideIDs returns the IDs of the documents that the inner requests load for a client session
-// that saves its changes in a cluster-wide transaction (see docapi.IsClusterWide). Invalid requests
-// are skipped; their errors are reported when they run.
+// clusterWideIDs returns the document IDs that the inner requests load for a cluster-wide session
+// (see docapi.IsClusterWide). Invalid requests are skipped; their errors are reported when they
+// run.
 func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
 	for v := range requests.Items() {
 		inner, err := newInnerRequest(outer, v, &web.Response{})

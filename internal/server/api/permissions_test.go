@@ -25,18 +25,8 @@ import (
 // node, because starting a secured node is slow.
 //
 // sendAs sends a request as the named caller of apitest.Node.CallerKinds; the expected status 0
-// accepts any response. n.Want uses the node's unsecured address, which has full access. Some
-// details of the cases:
-//   - The server's version is "test", and `ersion":"test"` matches it in any property whose name
-//     ends in "version" or "Version". The Known-Raft-Index of an anonymous caller must be ignored,
-//     or the request would wait for a Raft index that the node never reaches.
-//   - "canary" and "of db3" mark data that must not appear in a response. Novel is an example of a
-//     property of the database record that the server does not know.
-//   - An operation that declares no permission, here of the kind "Undeclared", is visible only to
-//     operators.
-//   - An expected audit entry is the beginning of
-//     Caller|Via|From|Action|Target|Outcome|Status|Reason. 192.0.2.1 is the client address that
-//     package httptest gives to requests.
+// accepts any response. n.Want uses the node's unsecured address, which has full access.
+// "canary" and "of db3" mark data that must not appear in a response.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashTracking())
@@ -64,6 +54,9 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 	t.Run("anonymous callers see neither version nor node tag", func(t *testing.T) {
 		for _, path := range []string{"/", "/build/version", "/openapi.json"} {
+			// `ersion":"test"` matches the server's version in both "version" and "Version".
+			// An anonymous caller's Known-Raft-Index must be ignored, or the request would wait for
+			// an index that the node never reaches.
 			if resp := sendAs(t, "unknown", 200, "GET", path, "", "Known-Raft-Index", "999999"); strings.Contains(strings.ReplaceAll(resp.Body, " ", ""), `ersion":"test"`) {
 				t.Errorf("GET %s reveals the version: %.300s", path, resp.Body)
 			}
@@ -74,7 +67,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 	t.Run("users see only their databases", func(t *testing.T) {
 		if resp := sendAs(t, "other admin", 200, "GET", "/databases?namesOnly=true", ""); resp.Body != `{"Databases":["db2"]}` {
-			t.Error(resp.Body)
+			t.Errorf("databases = %s, want only db2", resp.Body)
 		}
 		sendAs(t, "other admin", 403, "GET", "/topology?name=db1", "")
 		sendAs(t, "other admin", 403, "GET", "/topology?name=missing", "")
@@ -83,7 +76,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		} {
 			resp := sendAs(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if resp.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(resp.Body, "of db3") {
-				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", url, resp.Body)
+				t.Errorf("%s: got %s, want the inner request refused", url, resp.Body)
 			}
 		}
 	})
@@ -123,11 +116,12 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 	t.Run("a reader's export omits secrets in the database record", func(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1",
+			// The server does not know the property Novel.
 			`{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
 			"ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").DatabaseRecordETag(t))
 		if resp := sendAs(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(resp.Body, "canary") ||
 			!strings.Contains(resp.Body, "Expiration") {
-			t.Error(resp.Body)
+			t.Errorf("export = %s, want Expiration and no secrets", resp.Body)
 		}
 	})
 
@@ -145,7 +139,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
 		} {
 			if resp := sendAs(t, "read-write", 200, "GET", path, ""); strings.Contains(resp.Body, "/canary") || !strings.Contains(resp.Body, n.URL+"/***") {
-				t.Errorf("%s: want a forbidden multi_get request to be refused, and a webhook's path to appear as /***; got %s", path, resp.Body)
+				t.Errorf("%s: got %s, want the webhook's path masked as /***", path, resp.Body)
 			}
 		}
 		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||
@@ -175,6 +169,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		}
 		check(sendAs(t, "read-write", 202, "DELETE", apitest.QueriesPath, `{"Query":"from Dogs"}`), "read-write", "read")
 		check(sendAs(t, "admin", 202, "POST", "/databases/db1/admin/revisions/config/enforce", `{}`), "admin", "read-write")
+		// An operation that declares no permission is visible only to operators.
 		id, err := n.Server.Operations().Start(operation.Spec{Database: "db1", Kind: "Undeclared"}, func(context.Context, func(any)) (any, error) { return nil, nil })
 		if err != nil {
 			t.Fatal(err)
@@ -239,6 +234,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			}
 		}
 		sendAs(t, "operator", 200, "DELETE", "/Admin/Databases/?password=x", `{"DatabaseNames":["db3"],"HardDelete":true,"Password":"x"}`)
+		// check takes a prefix of Caller|Via|From|Action|Target|Outcome|Status|Reason. 192.0.2.1 is
+		// httptest's client address.
 		check(`user|certificate|192.0.2.1|DELETE /admin/databases|DatabaseNames=["db3"] HardDelete=true|Succeeded|200|`)
 		sendAs(t, "operator", 409, "PUT", "/admin/databases?name=db1", `{}`)
 		check(`user|certificate|192.0.2.1|PUT /admin/databases|name=db1|Failed|409|`)

@@ -17,7 +17,7 @@ import (
 // logFile identifies one file of the log. All entries in a file are from the same day.
 type logFile struct {
 	name        string
-	firstNumber uint64    // number of the file's first entry
+	firstNumber uint64    // sequence number of the file's first entry
 	day         time.Time // midnight UTC of that day
 }
 

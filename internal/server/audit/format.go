@@ -42,7 +42,7 @@ type Entry struct {
 	Outcome  Outcome
 	Status   int    `json:",omitempty"` // HTTP status code
 	Reason   string `json:",omitempty"` // explanation for the outcomes Refused and Damaged
-	Start    uint64 `json:",omitempty"` // number of the Started entry that this outcome belongs to
+	Start    uint64 `json:",omitempty"` // Entry.Number of the matching Started entry
 	Count    uint64 `json:",omitempty"` // in a summary, the number of refusals that have no entry of their own
 	Previous string // hash of the previous line; empty in entry 1
 }
@@ -53,8 +53,8 @@ type Entry struct {
 // Within this package, an Anchor without First also serves as a reference to a single entry, as in
 // Log.head.
 type Anchor struct {
-	First  uint64 // number of the oldest entry that retention keeps
-	Number uint64 // number of the newest entry; 0 if there is no anchor
+	First  uint64 // sequence number of the oldest retained entry
+	Number uint64 // sequence number of the newest entry; 0 if there is no anchor
 	Hash   string // hash of the newest entry's line
 }
 

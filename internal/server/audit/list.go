@@ -9,28 +9,28 @@ import (
 )
 
 // List is like the package-level List, for the files of this log.
-func (l *Log) List(ctx context.Context, before uint64, limit int) ([]Entry, error) {
+func (l *Log) List(ctx context.Context, beforeNumber uint64, limit int) ([]Entry, error) {
 	l.deleteMu.RLock()
 	defer l.deleteMu.RUnlock()
-	return List(ctx, l.opts.FS, l.opts.Dir, before, limit)
+	return List(ctx, l.opts.FS, l.opts.Dir, beforeNumber, limit)
 }
 
-// List returns the newest entries whose numbers are less than the argument before, newest first; 0
-// means no bound. It returns at most limit entries, and never more than PageSizeMax. It skips
-// invalid lines, and does not verify the hash chain.
+// List returns the newest entries numbered below beforeNumber, newest first; 0 means no bound. It
+// returns at most limit entries, and never more than PageSizeMax. It skips invalid lines, and does
+// not verify the hash chain.
 //
 // So that each action appears once, List also skips a Started entry if it has seen the entry with
 // the action's outcome. To find outcomes beyond the bound, it reads as far as the first file that
 // starts at or after the bound, but no further.
-func List(ctx context.Context, disk vfs.FS, dir string, before uint64, limit int) (list []Entry, err error) {
+func List(ctx context.Context, disk vfs.FS, dir string, beforeNumber uint64, limit int) (list []Entry, err error) {
 	files, err := listFiles(disk, dir)
 	if err != nil {
 		return nil, err
 	}
-	if before == 0 {
-		before = numberMax + 1
+	if beforeNumber == 0 {
+		beforeNumber = numberMax + 1
 	}
-	if i := slices.IndexFunc(files, func(f logFile) bool { return f.firstNumber >= before }); i >= 0 {
+	if i := slices.IndexFunc(files, func(f logFile) bool { return f.firstNumber >= beforeNumber }); i >= 0 {
 		files = files[:i+1]
 	}
 	hasOutcome := map[uint64]bool{}
@@ -50,7 +50,7 @@ func List(ctx context.Context, disk vfs.FS, dir string, before uint64, limit int
 			if !ok {
 				continue
 			}
-			if hasOutcome[e.Start] = true; e.Number < before && (e.Outcome != Started || !hasOutcome[e.Number]) {
+			if hasOutcome[e.Start] = true; e.Number < beforeNumber && (e.Outcome != Started || !hasOutcome[e.Number]) {
 				list = append(list, e.sanitized())
 			}
 		}

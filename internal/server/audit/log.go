@@ -73,8 +73,8 @@ func (l *Log) add(e Entry, backlogMax int) {
 	l.addLocked(e, backlogMax)
 }
 
-// addLocked is like add, and returns the number that e has or will get, or 0 if e was dropped. The
-// caller must have tried to flush the backlog.
+// addLocked is like add, and returns the sequence number that e has or will get, or 0 if e was
+// dropped. The caller must have tried to flush the backlog.
 func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 	if len(l.backlog) < backlogMax {
 		l.backlog = append(l.backlog, e)

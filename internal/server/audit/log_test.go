@@ -165,7 +165,7 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 	fx.maintain()
 	fx.checkProblems("")
 	if writers.Wait(); fx.checkProblems("").Entries != 200 {
-		t.Error("the log does not have the 200 entries that were recorded")
+		t.Error("the log does not contain the 200 recorded entries")
 	}
 	if _, err := audit.Open(fx.options()); err == nil {
 		t.Error("a second node opened the log")
@@ -178,7 +178,7 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 // number of a confirmed entry.
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	// run writes entries, and returns the number of the last entry that was confirmed as durable.
+	// run writes entries, and returns the sequence number of the last entry confirmed as durable.
 	run := func(fx *fixture) (confirmed uint64) {
 		fx.keepBytes = 8 << 10
 		var err error
@@ -226,7 +226,7 @@ func TestLog_LosesNothingToOneFailedDiskOperation(t *testing.T) {
 		fx.recordEntries(4)
 		disk.Fail(nil)
 		if fx.maintain(); fx.checkProblems("").Entries != 4 {
-			t.Errorf("after an injected failure of disk operation %d, the log does not have the 4 entries that were recorded", i)
+			t.Errorf("after an injected failure of disk operation %d, the log does not contain the 4 recorded entries", i)
 		}
 	}
 }

@@ -32,8 +32,9 @@ type sourceBudget struct {
 // network only.
 type source struct{ network, credential, action string }
 
-// refusalCounter counts the refusals from one source since its last entry. last is the most recent
-// of them. The next summary is written at due, which is interval after the previous entry.
+// refusalCounter counts the refusals from one source since its last entry. Its fields hold the most
+// recent refusal (last), the time of the next summary (due), and the delay between the previous
+// entry and that summary (interval).
 type refusalCounter struct {
 	last     Entry
 	count    uint64

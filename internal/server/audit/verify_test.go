@@ -43,8 +43,7 @@ func (f *fixture) editFile(file int, change func(lines []string) []string) {
 //
 // Each call to checkDamage gives the name of the case, a part of the expected problem, whether the
 // hash chain alone reveals the damage, and a function that damages a threeDayLog. Files and lines
-// are counted from 0, entries from 1. The later check accepts any problem that mentions an "entry"
-// or "entries".
+// are counted from 0, entries from 1.
 func TestVerify_DamageStaysDetectable(t *testing.T) {
 	checkDamage := func(name, want string, detectedWithoutAnchor bool, damage func(fx *fixture)) {
 		t.Helper()
@@ -65,6 +64,7 @@ func TestVerify_DamageStaysDetectable(t *testing.T) {
 					fx.recordEntries(12)
 					fx.maintain()
 				}
+				// "entr" matches "entry" and "entries".
 				if fx.checkProblems("entr"); fx.anchor.Number < 24 {
 					t.Errorf("anchor = %+v, want Number at least 24, because 24 entries were recorded after the damage", fx.anchor)
 				}

@@ -122,7 +122,7 @@ func (s *Service) testTarget(ctx context.Context, dest objstore.Destination) err
 	case err != nil:
 		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
 	case !bytes.Equal(read, content):
-		return errors.New("a file was written, but it came back changed")
+		return errors.New("a file was written, but its content differed when read back")
 	}
 	for _, err := range target.List(ctx, name) {
 		if err != nil {

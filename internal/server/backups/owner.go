@@ -67,7 +67,7 @@ type remoteOperation struct {
 	Error            *remoteError
 }
 
-// remoteError is an error that occurred on another node. The field Of is its fault.Kind.
+// remoteError is an error that occurred on another node. remoteError.Of is its fault.Kind.
 type remoteError struct {
 	Of   fault.Kind
 	Text string
@@ -136,8 +136,8 @@ func (s *Service) Delay(ctx context.Context, database string, id uint64, delay t
 
 // Operation looks for an operation of a database's backup tasks on the other nodes of its group,
 // because clients may send their request to any node. If shouldCancel is true, it also cancels the
-// operation. The error is an *operation.MissingError, or reports that a node that may have the
-// operation does not respond.
+// operation. The error is an *operation.MissingError, or reports an unresponsive node that may have
+// the operation.
 func (s *Service) Operation(ctx context.Context, database string, id operation.ID, shouldCancel bool) (operation.Status, error) {
 	var notFoundErr error = &operation.MissingError{ID: id}
 	st := s.cluster.State()
@@ -244,7 +244,7 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 	case req.Ask != requestDelay:
 		return resp, errors.New("the request is unknown: upgrade all nodes")
 	case !local.backups.Delay(req.TaskID, req.Delay):
-		return resp, &remoteError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
+		return resp, &remoteError{Of: fault.Conflict, Text: "the backup task has no running backup to delay"}
 	}
 	return resp, nil
 }

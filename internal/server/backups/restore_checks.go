@@ -64,7 +64,7 @@ func (r *restoration) checkName(context.Context) error {
 	names, err := r.service.fs.List(dir)
 	if len(names) > 0 {
 		return restore.Invalidf(
-			"the directory %q is not empty: it has the files of a deleted database, or a stored key. Choose another name, or move the directory away",
+			"the directory %q is not empty: it contains the files of a deleted database, or a stored key. Choose another name, or move the directory away",
 			dir,
 		)
 	}

@@ -61,7 +61,7 @@ func (req *DocumentsRequest) check() error {
 			len(req.IDs), browse.IDsMax,
 		)
 	case req.Into == "" && !req.Preview:
-		return restore.Invalidf("Into is missing: name the database that gets the documents, or set Preview to look at them")
+		return restore.Invalidf("Into is missing: name the database that gets the documents, or set Preview to view them")
 	}
 	for i, id := range req.IDs {
 		if id == "" {
@@ -71,8 +71,8 @@ func (req *DocumentsRequest) check() error {
 	return nil
 }
 
-// documentsSource holds the restore point that a DocumentsRequest names, and the database into
-// which the documents are restored, which is nil if the request names none.
+// documentsSource holds the restore point of a DocumentsRequest and its destination database, which
+// is nil if the request names none.
 type documentsSource struct {
 	*DocumentsRequest
 	backup      *restore.Location
@@ -230,9 +230,8 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsReques
 	return id, err
 }
 
-// restoreDocuments writes the selected documents into d.destination. It reads the part of the
-// cluster state that the backup contains only to learn which documents had atomic guards, and
-// recreates those guards.
+// restoreDocuments writes the selected documents into d.destination. It reads the backup's cluster
+// data only to learn which documents had atomic guards, and recreates those guards.
 func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
 	var data clusterdata.Data
 	dataErr := d.backup.ClusterData(ctx, d.restorePath, data.Add)

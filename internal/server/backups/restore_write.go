@@ -178,9 +178,9 @@ func explainKeyError(err error) error {
 	return err
 }
 
-// adoptSnapshot verifies a snapshot after recovery, and records that this replica has the writes of
-// the replica that the snapshot was taken from. The manifest gives that replica's node tag and ID;
-// adoptSnapshot validates them by parsing them as a change vector entry.
+// adoptSnapshot verifies a snapshot after recovery, and marks the writes of the snapshot's source
+// replica as known. The manifest gives that replica's node tag and ID; adoptSnapshot validates them
+// by parsing them as a change vector entry.
 func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error {
 	r.reportStage("Checking")
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
@@ -196,11 +196,11 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 	return db.Do(ctx, &inheritWrites{tag: last.Node, replicaID: last.ReplicaID})
 }
 
-// inheritWrites is a database.Command that records that a database has all writes of the replica
-// whose files it was restored from. A replica stores how much it has received from other replicas,
-// but not from itself. The restored replica has a new ID, so the original replica now counts as
-// another replica. Without this command, the restored replica would treat its documents as writes
-// that it has not seen, and so would the new replicas that get their data from it.
+// inheritWrites is a database.Command that marks all writes of the original replica as known to the
+// restored database. A replica stores how much it has received from other replicas, but not from
+// itself. The restored replica has a new ID, so the original replica now counts as another replica.
+// Without this command, the restored replica would treat its documents as writes that it has not
+// seen, and so would the new replicas that get their data from it.
 type inheritWrites struct{ tag, replicaID string }
 
 // Run adds the original replica's writes to the known vector, the change vector of the writes that
@@ -314,9 +314,9 @@ func setCompression(db *database.DB, configuration []byte) {
 	}
 }
 
-// importingCluster commits the changes to the database record that an export contains. It also
-// passes the settings that the rest of the import depends on to the database, because the server
-// does not apply the record to a database that is being restored.
+// importingCluster commits an export's changes to the database record. It also gives the database
+// the settings needed for the rest of the import, because the server does not apply the record to a
+// database that is being restored.
 type importingCluster struct {
 	executor.ClusterAccess
 	service *Service

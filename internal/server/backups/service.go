@@ -105,7 +105,7 @@ type Service struct {
 	backupSlots chan struct{}                    // semaphore with one element for each running backup or drill
 	problems    atomic.Pointer[[]gossip.Problem] // problems of the backup tasks that this node owns
 	restores    restoreRegistry
-	// pins protects the backups that restores on this node are reading from retention.
+	// pins keeps retention from deleting backups while restores on this node read them.
 	pins restore.Pins
 }
 

@@ -25,8 +25,8 @@ type Status struct {
 	Unknown bool
 }
 
-// Task is a backup task with its status. JobStatus holds what every kind of task has, such as its
-// owner and whether it is paused, and Status holds what is specific to backups.
+// Task is a backup task with its status. JobStatus holds the fields common to all tasks, such as
+// its owner and whether it is paused, and Status holds the backup-specific fields.
 type Task struct {
 	state.Backup
 	JobStatus job.TaskStatus
@@ -161,8 +161,8 @@ func (s *Service) summarize(status *Status) {
 	schedule.SortWarnings(status.Warnings)
 }
 
-// Unprotected returns for how long the database has had writes that have not reached any target of
-// a continuous backup task. ok is false if the database has no such task.
+// Unprotected returns how long writes have been waiting to reach any target of a continuous backup
+// task. ok is false if the database has no such task.
 func (s *Status) Unprotected() (shortest time.Duration, ok bool) {
 	for _, t := range s.Tasks {
 		for _, target := range t.Status.Targets {

@@ -46,8 +46,8 @@ type seenProblem struct {
 }
 
 // RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends. It
-// also releases what is retained for tasks that no longer run here (see checkDatabase), and warns
-// about databases without a recent proven backup (see warnUnproven).
+// also releases the journals and tombstones retained for tasks that no longer run here (see
+// checkDatabase), and warns about databases without a recent proven backup (see warnUnproven).
 func (s *Service) RunWatcher(ctx context.Context) {
 	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, checkedAt: s.now()}
 	ticker := time.NewTicker(watchInterval)
@@ -98,8 +98,8 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 	s := w.service
 	var keep []uint64
 	for _, b := range d.Backups {
-		// Also keep what is retained for a task that has no owner, because the task may return to
-		// this node.
+		// Also retain journals and tombstones for a task without an owner, because the task may
+		// return to this node.
 		if t := d.Task(b.Task()); !t.Paused && cmp.Or(st.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
 			keep = append(keep, b.ID)
 		}
@@ -119,7 +119,7 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 }
 
 // publish drops the problems that have ended, and stores the others for Service.Problems. A problem
-// has ended if the check at now did not see it. The problem of unprotected writes is kept for
+// has ended if the current check did not see it. The problem of unprotected writes is kept for
 // another unprotectedProblemLinger.
 func (w *backupWatcher) publish(now time.Time) {
 	var list []gossip.Problem

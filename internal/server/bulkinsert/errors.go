@@ -8,7 +8,7 @@ import (
 
 // SyntaxError reports where the stream is malformed.
 type SyntaxError struct {
-	Number int   // number of the expected or malformed command, starting at 1
+	Number int   // 1-based position of the expected or malformed command
 	Offset int64 // offset of the offending byte in the stream
 	Msg    string
 

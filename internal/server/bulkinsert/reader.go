@@ -21,7 +21,7 @@ type Reader struct {
 	buf          []byte // buf[next:] has been read but not yet consumed
 	next         int
 	offset       int64 // offset of buf[next] in the stream
-	lastNumber   int   // number of the last command returned
+	lastNumber   int   // Command.Number of the last command returned
 	rawRemaining int64 // unread raw bytes that follow the last command
 
 	// started and ended record whether the stream's opening and closing brackets have been read.
@@ -30,9 +30,9 @@ type Reader struct {
 	commandBytesMax int
 }
 
-// NewReader returns a Reader for in. It is buffered, and may read past the current command.
-func NewReader(in io.Reader) *Reader {
-	return &Reader{in: in, buf: make([]byte, 0, bufferBytes), commandBytesMax: CommandBytesMax}
+// NewReader returns a Reader for src. It is buffered, and may read past the current command.
+func NewReader(src io.Reader) *Reader {
+	return &Reader{in: src, buf: make([]byte, 0, bufferBytes), commandBytesMax: CommandBytesMax}
 }
 
 // SetCommandBytesMax limits commands to n bytes, or to CommandBytesMax if that is less.

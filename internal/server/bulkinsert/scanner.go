@@ -59,9 +59,9 @@ const ones = 0x0101_0101_0101_0101
 // eight bytes remain.
 //
 // A byte is inside a string if an odd number of quotes precedes it (Langdale and Lemire, "Parsing
-// Gigabytes of JSON per Second", 2019). Multiplying the quote mask by the constant ones computes
-// that prefix count for all eight bytes at once, and the lowest bit of each count is its parity.
-// The inner loop then visits the brackets outside strings from the first byte to the last:
+// Gigabytes of JSON per Second", 2019). Multiplying the quote mask by 0x0101_0101_0101_0101
+// computes that prefix count for all eight bytes at once, and the lowest bit of each count is its
+// parity. The inner loop then visits the brackets outside strings from the first byte to the last:
 // brackets&-brackets isolates the lowest set bit, and brackets&(brackets-1) clears it.
 func (s *scanner) scanWords(text []byte) (ended bool) {
 	i, carry := s.pos, uint64(0) // carry equals ones if the word starts inside a string

@@ -59,7 +59,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 }
 
 // SignSuccessor cross-signs the next CA's certificate with the CA p. With the result in the chain,
-// a peer that trusts only p accepts certificates issued by next.
+// a peer that trusts only p accepts certificates issued by the next CA.
 func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) {
 	template := *next
 	template.SerialNumber, template.AuthorityKeyId = nil, nil

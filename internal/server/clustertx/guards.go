@@ -92,9 +92,8 @@ func (g *Guards) Vector(id, changeVector string) string {
 	}).String()
 }
 
-// ForMissingDocument returns the index of the guard that remains for a missing document, as it does
-// after an ordinary delete, and a change vector with which the document can be created again. ok is
-// false if there is no guard.
+// ForMissingDocument returns the index of a missing document's leftover guard, as after an ordinary
+// delete, and a change vector for recreating the document. ok is false if there is no guard.
 func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.indexByKey[values.GuardKey(id)]
 	if !ok {
@@ -143,9 +142,9 @@ func (s *Service) resolveExpectedGuards(ctx context.Context, cmd *values.Transac
 	}
 }
 
-// storedVersion describes what the database has for a document ID. vector is the change vector of
-// the document or of its tombstone, and is empty if the database has neither. exists is true only
-// for a document.
+// storedVersion is the stored state of a document ID. vector is the change vector of the document
+// or of its tombstone, and is empty if the database has neither. exists is true only for a
+// document.
 type storedVersion struct {
 	vector changevector.Vector
 	exists bool

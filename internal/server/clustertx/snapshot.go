@@ -23,9 +23,9 @@ type Snapshot struct {
 }
 
 // View performs a linearizable read of the documents with the given IDs. It calls read once, with a
-// snapshot that has every cluster-wide transaction committed before the call, and in which these
-// documents show each transaction either completely or not at all. The argument hold tracks the
-// snapshot, as in database.DB.ViewHeld.
+// snapshot that contains every cluster-wide transaction committed before the call, and in which
+// these documents show each transaction either completely or not at all. The argument hold tracks
+// the snapshot, as in database.DB.ViewHeld.
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an error of kind
 // fault.Unavailable.
@@ -70,9 +70,9 @@ func (s *Service) View(ctx context.Context, name string, ids []string, hold *dat
 	}
 }
 
-// indexAheadOfLog returns the index of the newest transaction that has written one of the documents
-// and that the snapshot may contain only in part, because it arrived by replication before this
-// node applied it from the log. It returns 0 if there is none. It also returns 0 for a single
+// indexAheadOfLog returns the Raft index of the newest transaction that wrote one of the documents
+// and arrived by replication before this node applied it from the log. The snapshot may contain
+// only part of such a transaction. It returns 0 if there is none. It also returns 0 for a single
 // document, which cannot show only a part of a transaction.
 func (s *Snapshot) indexAheadOfLog(ids []string) (aheadIndex uint64, err error) {
 	if len(ids) < 2 {

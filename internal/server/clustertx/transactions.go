@@ -305,13 +305,12 @@ func (s *Service) ApplyPending(ctx context.Context) {
 }
 
 // applyAndConfirm applies the pending transactions of a database if it is open, and confirms them
-// to the cluster, which may then delete their rows. The parameter oldest is the Raft index of the
-// oldest transaction that still has a row.
+// to the cluster, which may then delete their rows. oldestIndex is the Raft index of the oldest
+// transaction that still has a row.
 //
 // Nothing is confirmed until the database has applied that transaction, or while this node retains
-// the rows for a backup, or if the open database has the same name as the parameter record but
-// another ID.
-func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, oldest uint64) error {
+// the rows for a backup, or if the open database matches the given record by name but not by ID.
+func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, oldestIndex uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	db, err := s.DatabaseAt(ctx, record.Name, s.cluster.State().Index)
@@ -323,7 +322,7 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 		return err
 	}
 	last, err := db.LastClusterTx(record.Topology.ClusterTransactionID)
-	if err != nil || uint64(last) < oldest || db.GroupID() != record.ID || s.cluster.HasTransactionHold(record.ID) {
+	if err != nil || uint64(last) < oldestIndex || db.GroupID() != record.ID || s.cluster.HasTransactionHold(record.ID) {
 		return err
 	}
 	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{

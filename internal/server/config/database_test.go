@@ -8,12 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// Only the first override takes effect. The others are, in order: an invalid value, an empty value,
-// a setting that a database cannot override, and an unknown key.
+// Only the first override takes effect.
 func TestForDatabase_AppliesOverrides(t *testing.T) {
 	node := config.Defaults()
 	db, err := node.ForDatabase(map[string]string{
-		"storage.slowioinms": "7", "Patching.MaxTimeForScriptInMs": "soon", "Patching.MaxStepsForScript": "", "DataDir": "x", "Unheard.Of": "y",
+		"storage.slowioinms":            "7",
+		"Patching.MaxTimeForScriptInMs": "soon", // invalid
+		"Patching.MaxStepsForScript":    "",
+		"DataDir":                       "x", // not a per-database setting
+		"Unheard.Of":                    "y",
 	})
 	if db.Storage.SlowIOThreshold != 7*time.Millisecond || db.Origin("Storage.SlowIoInMs").Source != config.DatabaseRecord {
 		t.Errorf("SlowIOThreshold = %s from %s, want 7ms from the database record", db.Storage.SlowIOThreshold, db.Origin("Storage.SlowIoInMs"))

@@ -1,7 +1,7 @@
 package config
 
 const (
-	// fileBytesMax limits the size of a settings file. Real files have a few KiB, so a larger one
+	// fileBytesMax limits the size of a settings file. Real files are a few KiB, so a larger one
 	// indicates a wrong path.
 	fileBytesMax = 1 << 20
 	// nestingMax limits the nesting depth of objects in a settings file. No key has more than five

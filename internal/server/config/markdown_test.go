@@ -29,8 +29,6 @@ func TestMarkdown_MatchesDocs(t *testing.T) {
 	}
 }
 
-// The minimum of 80 settings ensures that the test does not pass merely because Entries yields too
-// little.
 func TestTable_KeysAreUniqueAndHaveNoUnderscore(t *testing.T) {
 	seen := map[string]bool{}
 	for e := range config.Defaults().Entries() {
@@ -43,6 +41,7 @@ func TestTable_KeysAreUniqueAndHaveNoUnderscore(t *testing.T) {
 			t.Errorf("%s has an underscore, which the environment reads as a dot", e.Key)
 		}
 	}
+	// Guard against passing only because Entries yields too few settings.
 	if len(seen) < 80 {
 		t.Errorf("the table has %d settings, want at least 80", len(seen))
 	}

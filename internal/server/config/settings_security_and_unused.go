@@ -1,6 +1,6 @@
 package config
 
-// securitySettings returns the general security settings. Those for certificates, API keys,
+// securitySettings returns the general security settings. The settings for certificates, API keys,
 // encryption and the audit log have their own files.
 func securitySettings() []Setting {
 	return []Setting{

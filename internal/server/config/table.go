@@ -44,8 +44,8 @@ func (t *table) isLikelyTypo(key string) bool {
 	return false
 }
 
-// suggest returns the known key closest to unknown, or "" if none is close. In a tie, the first in
-// table order wins.
+// suggest returns the known key closest to an unknown key, or "" if none is close. In a tie, the
+// first in table order wins.
 func (t *table) suggest(unknown string) string {
 	bestDistance, best := suggestDistanceMax+1, ""
 	for i := range t.list {

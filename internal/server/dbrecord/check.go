@@ -58,8 +58,8 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("this version does not support %s (property %s of the database record): %s", e.Feature, e.Property, remedy)
 }
 
-// Check rejects a record that has a new part that would be ignored. It accepts parts that are empty
-// or disabled, since client libraries send them by default, and parts that are already stored.
+// Check rejects a record if a new part of it would be ignored. It accepts parts that are empty or
+// disabled, since client libraries send them by default, and parts that are already stored.
 //
 // The error is an *UnsupportedError, a *state.InvalidCommandError or a *config.InvalidSettingError,
 // or it comes from CheckPolicy. Malformed records are not rejected here, but by the cluster.
@@ -149,7 +149,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 func (c *checker) checkDefinitions(property string, text json.RawMessage, stored any) error {
 	var entries map[string]json.RawMessage
 	if json.Unmarshal(text, &entries) != nil && !isSubset(decode(text), stored) {
-		return &state.InvalidCommandError{Field: "Record." + property, Reason: "is not an object of definitions by name"}
+		return &state.InvalidCommandError{Field: "Record." + property, Reason: "must be an object that maps names to definitions"}
 	}
 	storedEntries, _ := stored.(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
@@ -194,7 +194,7 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	return &UnsupportedError{Property: name, Feature: feature}
 }
 
-// checkTasks checks the task list in the property name. A task only runs if it is created through
+// checkTasks checks the task list in the named property. A task only runs if it is created through
 // its own route, so there are three cases:
 //   - A task that already runs is accepted here. Such a task is in ClientView but not in the stored
 //     record. The service that manages the task checks separately that the client has not changed

@@ -16,7 +16,7 @@ type schema map[string]schema
 const anyName = "*"
 
 // policySchemas returns the schema of each policy, that is, of each property of a record that
-// configures a feature, such as Revisions. A schema has the properties that the server reads, and
+// configures a feature, such as Revisions. A schema lists the properties that the server reads, and
 // the ones that the RavenDB clients add automatically, such as LastModifiedTime.
 func policySchemas() map[string]schema {
 	revisions := schema{
@@ -68,9 +68,9 @@ func (c *checker) checkNested(path string, value any, s schema) {
 	}
 }
 
-// warnUnknown warns about a property that is not in known. An empty value may be the default of a
-// newer client, so it is only reported if the name looks misspelled. A misspelling matters even
-// then, because an empty value such as "Default":{} can have an effect.
+// warnUnknown warns about a property that is not among the known names. An empty value may be the
+// default of a newer client, so it is only reported if the name looks misspelled. A misspelling
+// matters even then, because an empty value such as "Default":{} can have an effect.
 func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 	const editsMax = 2
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"

@@ -47,8 +47,9 @@ func isEmptyOrDisabled(value any) bool {
 	return value == nil || value == false || value == "" || value == 0.0
 }
 
-// isSubset reports whether everything in sent is also in stored. Clients with typed records drop
-// the properties that they do not know and add zero values, so equality would be too strict.
+// isSubset reports whether the stored value contains everything in the sent value. Clients with
+// typed records drop the properties that they do not know and add zero values, so equality would be
+// too strict.
 func isSubset(sent, stored any) bool {
 	switch sent := sent.(type) {
 	case map[string]any:

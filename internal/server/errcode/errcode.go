@@ -49,7 +49,7 @@ func (d *Descriptor) Errorf(format string, args ...any) error {
 // Error is an error with a code from the catalog.
 type Error struct {
 	Descriptor *Descriptor
-	// What describes what happened, without the fix and the code.
+	// What is the message without the fix and the code.
 	What string
 }
 

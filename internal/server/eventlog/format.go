@@ -76,7 +76,7 @@ func decodeSlot(slot []byte) (Event, bool) {
 	return e.sanitized(), e.Number > 0 && e.Number <= numberMax
 }
 
-// decodeFile returns the events of a file indexed by slot, and the number of the newest event.
+// decodeFile returns the events of a file indexed by slot, and the newest event's sequence number.
 func decodeFile(file []byte) (ring []Event, last uint64) {
 	for i := range min(len(file)/slotBytes, EventsMax) {
 		if e, ok := decodeSlot(file[i*slotBytes:][:slotBytes]); ok && slotIndex(e.Number) == i {

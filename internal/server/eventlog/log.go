@@ -39,8 +39,8 @@ type Log struct {
 
 // Status describes the progress of the log.
 type Status struct {
-	Last  uint64 // number of the newest event
-	Saved uint64 // number of the newest durable event
+	Last  uint64 // sequence number of the newest event
+	Saved uint64 // sequence number of the newest durable event
 	Err   error  // the reason that events are only kept in memory; nil while writes succeed
 }
 

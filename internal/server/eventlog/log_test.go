@@ -68,9 +68,8 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 }
 
 // The test adds five events, and cuts the power at each disk operation in turn, until a run
-// completes without an error. base.AfterCrash only serves to copy the disk for each run. After
-// every kind of crash, the five newest events that were reported as saved must be present, and no
-// listed event may be garbled.
+// completes without an error. After every kind of crash, the five newest events that were reported
+// as saved must be present, and no listed event may be garbled.
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -81,6 +80,7 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 			addEvents(l, existingEvents)
 			l.Close()
 			for op, completed := 0, false; !completed; op++ {
+				// AfterCrash only serves to copy the disk.
 				disk := base.AfterCrash(memfs.CrashModes()[0], 0, memfs.DieAtOp(op))
 				l := openLog(t, disk)
 				for _, n := range []int{1, 4} {

@@ -97,7 +97,7 @@ func Receive(r io.Reader, message any) error {
 	}
 	n := binary.BigEndian.Uint32(header[:])
 	if n > messageBytesMax {
-		return fmt.Errorf("a message of %d bytes is too long for joining", n)
+		return fmt.Errorf("join message of %d bytes is too long", n)
 	}
 	text := make([]byte, n)
 	defer clear(text)
@@ -106,7 +106,7 @@ func Receive(r io.Reader, message any) error {
 	}
 	e := envelope{Body: message}
 	if err := json.Unmarshal(text, &e); err != nil {
-		return fmt.Errorf("read a message for joining: %w", err)
+		return fmt.Errorf("read join message: %w", err)
 	}
 	if e.Refused == nil {
 		return nil

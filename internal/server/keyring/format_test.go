@@ -56,7 +56,7 @@ func TestFormat_ReadsVersion1File(t *testing.T) {
 }
 
 // Decoding never panics, and every accepted input encodes back to the same bytes, except for the
-// reserved bytes. The third seed is a file with two slots, made by repeating the slot of key.v1.
+// reserved bytes.
 func FuzzDecodeKeyFile(f *testing.F) {
 	file, err := os.ReadFile("testdata/key.v1")
 	if err != nil {
@@ -64,6 +64,7 @@ func FuzzDecodeKeyFile(f *testing.F) {
 	}
 	f.Add([]byte{})
 	f.Add(file)
+	// A file with two slots, made by repeating the slot of key.v1.
 	f.Add(append(append(bytes.Clone(file[:10]), 2), append(file[11:], file[32:]...)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		reencoded, err := keyring.ReencodeKeyFile(b)

@@ -69,11 +69,11 @@ func TestLoad_ReportsMissingKey(t *testing.T) {
 	_, err := loadKey(t, k, database("a", idA))
 	wantError[*keyring.KeyMissingError](t, err, fault.Unavailable)
 	if has, err := k.Has(database("a", idA)); has || err != nil {
-		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
+		t.Errorf("Has() = %v, %v, want false before Create", has, err)
 	}
 	createKey(t, k, database("a", idA))
 	if has, err := k.Has(database("a", idA)); !has || err != nil {
-		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
+		t.Errorf("Has() = %v, %v, want true after Create", has, err)
 	}
 }
 

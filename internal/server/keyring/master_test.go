@@ -80,7 +80,7 @@ func TestMasterFile_IsReadInEitherForm(t *testing.T) {
 }
 
 // Each call to wantRejected gives the content of the file, the expected reason, and parts of the
-// expected message. The last case is valid base64, but decodes to 33 bytes.
+// expected message.
 func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 	wantRejected := func(text string, reason keyring.Reason, substrings ...string) {
 		t.Helper()
@@ -96,8 +96,8 @@ func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 	wantRejected(valid+"\n\n", keyring.TooLong)
 	wantRejected(strings.Repeat("x", 5000), keyring.TooLong)
 	wantRejected(strings.Repeat("!", 44), keyring.NotBase64, "base64")
-	wantRejected(valid[:42]+"h=", keyring.NotBase64) // nonzero padding bits
-	wantRejected(strings.Repeat("x", 44), keyring.NotBase64)
+	wantRejected(valid[:42]+"h=", keyring.NotBase64)         // nonzero padding bits
+	wantRejected(strings.Repeat("x", 44), keyring.NotBase64) // valid base64, but of 33 bytes
 }
 
 func TestMasterText_RejectsShortKeyWithoutRevealingIt(t *testing.T) {

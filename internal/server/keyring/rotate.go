@@ -45,9 +45,9 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	})
 }
 
-// AddMasterKey wraps every key under next in addition to the current master key, so that either can
-// unwrap it, and returns the number of keys. Afterward the operator can replace the old master key
-// with next at its source, and call DropOtherMasterKeys. If AddMasterKey is interrupted, the old
+// AddMasterKey wraps every key under the next master key in addition to the current one, so that
+// either can unwrap it, and returns the number of keys. Afterward the operator can replace the
+// master key at its source, and call DropOtherMasterKeys. If AddMasterKey is interrupted, the old
 // master key still unwraps all keys.
 func (k *Keyring) AddMasterKey(ctx context.Context, next *[crypt.KeyBytes]byte) (count int, err error) {
 	err = k.withMaster(ctx, func(current *masterKey) (err error) {
@@ -57,8 +57,8 @@ func (k *Keyring) AddMasterKey(ctx context.Context, next *[crypt.KeyBytes]byte) 
 	return count, err
 }
 
-// addMasterKey implements AddMasterKey; the caller holds k.sem. It works on a copy of next, because
-// newMaster wipes its argument.
+// addMasterKey implements AddMasterKey; the caller holds k.sem. It works on a copy of the next key,
+// because newMaster wipes its argument.
 func (k *Keyring) addMasterKey(ctx context.Context, current *masterKey, next *[crypt.KeyBytes]byte) (count int, err error) {
 	copied := *next
 	added, err := k.newMaster(&copied)
@@ -86,8 +86,8 @@ func (k *Keyring) dropOtherMasterKeys(ctx context.Context, current *masterKey) (
 	return k.rewrap(ctx, current, current)
 }
 
-// rewrap unwraps every key with current, and rewrites its file with one slot for each of masters.
-// It checks that all keys can be unwrapped before it changes any file.
+// rewrap unwraps every key with the current master key, and rewrites its file with one slot for
+// each of masters. It checks that all keys can be unwrapped before it changes any file.
 func (k *Keyring) rewrap(ctx context.Context, current *masterKey, masters ...*masterKey) (count int, err error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
@@ -141,7 +141,7 @@ func (k *Keyring) databases() ([]Database, error) {
 	return list, nil
 }
 
-// switchMaster writes next to the master key file, and makes it the current master key.
+// switchMaster stores the given key in the master key file, and makes it the current master key.
 func (k *Keyring) switchMaster(next *[crypt.KeyBytes]byte) error {
 	if err := k.writeMasterFile(next); err != nil {
 		return err

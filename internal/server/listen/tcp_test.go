@@ -53,8 +53,7 @@ func wantAccepts(t *testing.T, l net.Listener, hosts ...string) {
 	}
 }
 
-// failingBinder returns a binder that fails with err on its first attempts to bind host. The
-// parameter failures is the number of attempts that fail.
+// failingBinder returns a binder that fails the given number of attempts to bind host with err.
 func failingBinder(host string, failures int, err error) binder {
 	return func(address string) (net.Listener, error) {
 		if strings.Contains(address, host) && failures > 0 {

@@ -49,8 +49,8 @@ type sharedState struct {
 	repeats *repeatLimiter
 }
 
-// New returns a handler that forwards records at or above level to next, and retains records at or
-// above slog.LevelInfo.
+// New returns a handler that forwards records at or above level to the next handler, and retains
+// records at or above slog.LevelInfo.
 func New(next slog.Handler, level slog.Level) *Handler {
 	s := &sharedState{lines: ringbuffer.New[Line](linesMax), repeats: newRepeatLimiter()}
 	s.level.Set(level)

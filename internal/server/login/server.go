@@ -150,8 +150,8 @@ func (r *Request) Accept(publicKey ed25519.PublicKey) bool {
 }
 
 // Respond returns the response to an accepted request, which only the request's sender can decrypt.
-// The proof is the result of Key.Proof. The response has a MAC made with it, which shows the client
-// that this server knows the API key.
+// The proof is the result of Key.Proof. The response contains a MAC keyed with it, which shows the
+// client that this server knows the API key.
 func (r *Request) Respond(t Token, lifetime time.Duration, proof []byte) ([]byte, error) {
 	plain := binary.BigEndian.AppendUint64(t[:], uint64(lifetime/time.Second))
 	plain = append(plain, mac(proof, r.message, plain)...)

@@ -25,9 +25,9 @@ func (s *Service) RunComparison(ctx context.Context) {
 }
 
 // reportDifferences returns the settings that currently differ between nodes. It logs and records
-// the differences that have appeared or disappeared since previous, the result of the last call.
-// One setting can have several differences, one for each deviating node. That the setting agrees
-// again is reported only once, when all of them are gone.
+// the differences that have appeared or disappeared since the previous call, whose result is the
+// argument. One setting can have several differences, one for each deviating node. Agreement is
+// reported only once, when all of them are gone.
 func (s *Service) reportDifferences(previous []cluster.SettingDifference) []cluster.SettingDifference {
 	current := s.cluster.SettingDifferences()
 	for _, d := range current {
@@ -52,8 +52,8 @@ func (s *Service) reportDifferences(previous []cluster.SettingDifference) []clus
 }
 
 // reportUpgrade returns a description of what an unfinished upgrade is waiting for, or the empty
-// string if the upgrade is finished. It logs and records the description if it differs from
-// previous, the result of the last call.
+// string if the upgrade is finished. It logs and records the description if it differs from the
+// argument, the previous call's result.
 func (s *Service) reportUpgrade(previous string) string {
 	upgrade := s.cluster.Upgrade()
 	if upgrade.State == cluster.UpgradeDone {

@@ -137,9 +137,9 @@ func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
 	return progress
 }
 
-// checkQuorum checks whether the available voters are a majority of all voters once the node self
-// has stopped. If they are not, it adds a reason to p.Waiting, or a warning to p.Warnings if
-// waiting would not help.
+// checkQuorum checks whether the available voters are a majority of all voters once this node has
+// stopped. If they are not, it adds a reason to p.Waiting, or a warning to p.Warnings if waiting
+// would not help.
 func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available map[string]bool) {
 	var unavailable []string
 	for _, n := range st.Nodes {
@@ -158,9 +158,9 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 	}
 }
 
-// checkReplica records in progress whether the available members have all writes to this node's
-// replica of d, whether clients have written to the replica within drainQuietPeriod, and whether
-// tasks still have to move. It waits for lagging members until ctx ends.
+// checkReplica records whether the available members have all writes to this node's replica of d,
+// whether clients have written to the replica within drainQuietPeriod, and whether tasks still have
+// to move. It waits for lagging members until ctx ends.
 func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *state.Database, available map[string]bool) {
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == progress.NodeTag })
 	switch {

@@ -20,10 +20,10 @@ func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
 	return readCPUTimes(os.DirFS("/"))
 }
 
-// SharesSince returns the fractions of total CPU capacity that this process and the whole machine
+// UsageSince returns the fractions of total CPU capacity that this process and the whole machine
 // have used since the earlier reading prev. Both are nil if the machine's total time has not
 // advanced, as on a system that does not provide CPU times.
-func (t CPUTimes) SharesSince(prev CPUTimes) (process, machine *float64) {
+func (t CPUTimes) UsageSince(prev CPUTimes) (process, machine *float64) {
 	total := t.Machine - prev.Machine
 	if total <= 0 {
 		return nil, nil

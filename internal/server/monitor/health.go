@@ -140,7 +140,7 @@ func (hs *healthSampler) sample() gossip.Record {
 		})
 	}
 	times, _ := s.CPUTimes()
-	report.Load.CPU, report.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
+	report.Load.CPU, report.Load.MachineCPU = times.UsageSince(hs.cpuTimes)
 	requests := s.node.Requests()
 	report.Load.RequestsPerSecond = float64(requests-hs.lastRequests) / max(now.Sub(hs.lastSampledAt), time.Millisecond).Seconds()
 	report.Load.MemoryBytes, report.Load.AvailableBytes = memory.TakeReading(os.DirFS("/")).ResidentBytes, status.AvailableBytes

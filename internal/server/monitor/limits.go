@@ -31,9 +31,9 @@ const (
 	// node that has just restarted becomes reachable sooner.
 	partitionRounds = 3
 
-	// taskEventsMax is the largest number of tasks with the same change that each get their own
-	// event. Without this limit, thousands of subscriptions would push everything else out of the
-	// event log.
+	// taskEventsMax is the number of tasks with the same change above which they share one event.
+	// Without this limit, thousands of subscriptions would push everything else out of the event
+	// log.
 	taskEventsMax = 8
 
 	// processSamplesMax is the number of process samples that are kept: half an hour, in 40 KB.

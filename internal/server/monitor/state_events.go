@@ -174,9 +174,8 @@ func taskEvents(before, after *state.State, prev, d *state.Database) (list []eve
 	return list
 }
 
-// taskChanges returns events for the changes from old to t, the same task in the states before and
-// after. Their texts do not name the task ("was paused"), so that taskEvents can group equal
-// changes.
+// taskChanges returns events for the changes to one task between two cluster states. Their texts do
+// not name the task ("was paused"), so that taskEvents can group equal changes.
 //
 // The owner (state.State.TaskOwner) is the node that should run the task, and the holder
 // (state.Task.Holder) is the node that has claimed it. They differ while the task is moving.

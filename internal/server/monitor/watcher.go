@@ -185,18 +185,18 @@ func (w *watcher) problemName(p gossip.Problem) string {
 	return name
 }
 
-// comparePartitions records the peers that another node, from, can no longer connect to, or can
+// comparePartitions records the peers that the node reporterTag can no longer connect to, or can
 // connect to again. prev and next are the unreachable peers in its last two reports.
-func (w *watcher) comparePartitions(current ClusterOverview, from string, prev, next []string) {
+func (w *watcher) comparePartitions(current ClusterOverview, reporterTag string, prev, next []string) {
 	for _, n := range current.Nodes {
 		switch wasPartitioned, isPartitioned := slices.Contains(prev, n.Tag), slices.Contains(next, n.Tag); {
 		case isPartitioned && !wasPartitioned:
 			w.record(eventlog.Event{
-				Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s", from, n.Tag),
+				Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s", reporterTag, n.Tag),
 			})
 		case wasPartitioned && !isPartitioned:
 			w.record(eventlog.Event{
-				Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", from, n.Tag),
+				Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", reporterTag, n.Tag),
 			})
 		}
 	}

@@ -344,7 +344,7 @@ func TestWellKnown_CertificatesAndIssuersGrantAdminAccess(t *testing.T) {
 	admin := fixture.issue(adminCA, 1, nil, nil)
 	fixture.wantCaller(admin, "ClusterAdmin")
 	if got := fixture.send(fixture.newTransport(admin), "GET", "/databases", nil); strings.Contains(got, "Strict-Transport") {
-		t.Error(got)
+		t.Errorf("response = %s, want no Strict-Transport-Security header", got)
 	}
 	intermediate := fixture.issue(adminCA, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
 	fixture.wantCaller(fixture.issue(intermediate, 1, nil, nil), "ClusterAdmin")
@@ -431,7 +431,7 @@ func TestReload_FailsNoRequest(t *testing.T) {
 				if got := fixture.send(transport, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
 					served.Add(1)
 				} else {
-					t.Error(got)
+					t.Errorf("request failed during a reload: %s", got)
 				}
 			}
 		})

@@ -95,7 +95,7 @@ func wantParts(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			t.Errorf("%s is missing in %.2000s", part, text)
+			t.Errorf("%s is missing from %.2000s", part, text)
 		}
 	}
 }

@@ -26,11 +26,11 @@ const (
 	joinResponseBytesMax = 64 << 10
 )
 
-// join asks the node at the URL seed to add this node, reachable at ownURL, to its cluster. It
-// retries until it succeeds, fails permanently, or ctx is canceled.
+// join asks the seed node to add this node, reachable at ownURL, to its cluster. It retries until
+// it succeeds, fails permanently, or ctx is canceled.
 //
-// A node that is already in a cluster with other nodes only uses seed to find them. It joins again
-// only if the cluster has lost its majority and was recovered without this node.
+// A node that is already in a cluster with other nodes only uses the seed to find them. It joins
+// again only if the cluster has lost its majority and was recovered without this node.
 func (n *Node) join(ctx context.Context, seed, ownURL string) {
 	lastLogged := ""
 	for {

@@ -65,10 +65,8 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 }
 
 // When a join is refused, both the joining node and node A, which it tries to join, log the error
-// code, and neither logs the token. The node in the variable unreachable advertises the URL of node
-// A instead of its own, so the cluster cannot connect to it; since it has not joined, it cannot
-// admit other nodes either. Some mistakes keep a node from starting at all: a missing or malformed
-// token, or a data directory that already has its own CA or databases.
+// code, and neither logs the token. Some mistakes keep a node from starting at all: a missing or
+// malformed token, or a data directory that already has its own CA or databases.
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -98,6 +96,8 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	wantRefused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
 	wantRefused(errcode.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
 	wantRefused(errcode.ClockSkew, singleUseToken, withClockOffset(time.Hour)).Close()
+	// This node advertises A's URL instead of its own, so the cluster cannot connect to it. Since
+	// it has not joined, it cannot admit other nodes either.
 	unreachable := wantRefused(errcode.UnreachableFromCluster, singleUseToken, func(o *node.Options) { o.URL = a.URL })
 	wantLogged(t, errcode.NotAMember, unreachable.StartJoining(t.TempDir(), singleUseToken, nil))
 	unreachable.Close()
@@ -191,8 +191,6 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 // A rotation replaces the cluster's CA. While a node is stopped, the rotation does not finish and a
 // second one is refused: the old CA stays in the state Trusted, and only becomes Retired when that
 // node is back. Client certificates and join tokens from the first CA still work after rotations.
-//
-// The method Authorities returns the newest CA first, so all[1] is the CA that was replaced last.
 func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -207,6 +205,7 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	c = a.StartJoining(c.Dir, "", nil)
 	c.Await("the old authority is retired", func() bool {
 		all := c.Server.Security().Authorities()
+		// The newest CA comes first, so all[1] is the most recently replaced.
 		return len(all) == 2 && all[1].State == "Retired"
 	})
 	c.Want(a.Admin, 200, "POST", rotate, "") // the client trusts only the first CA

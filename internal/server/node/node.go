@@ -52,9 +52,9 @@ type Options struct {
 	Machine *memory.Machine
 	Studio  http.Handler // serves /studio and the paths below it; if nil, the node has no user interface
 	// ListenNodes binds the port for other nodes and TCP workers, and returns the address to
-	// advertise to them. The argument last is the previously advertised address, if any, at which
-	// other nodes may still expect to find this node. If ListenNodes is nil, the node cannot be in
-	// a cluster with others, and serves workers over HTTP only.
+	// advertise to them. Its argument is the previously advertised address, if any, at which other
+	// nodes may still expect to find this node. If ListenNodes is nil, the node cannot be in a
+	// cluster with others, and serves workers over HTTP only.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
 	Network     transport.Network  // used to connect to other nodes; nil means TCP
 	FS          vfs.FS             // nil means the operating system's file system

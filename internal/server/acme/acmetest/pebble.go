@@ -133,7 +133,7 @@ func (p *Pebble) Orders() int { return p.count("pebble.log", "Added order") }
 // HookCalls returns the number of requests to the DNS hook that contained text.
 func (p *Pebble) HookCalls(text string) int { return p.count("hook.log", text) }
 
-// Roots returns the root certificates that verify the certificates that p issues.
+// Roots returns the root CAs of the certificates issued by p.
 func (p *Pebble) Roots() *x509.CertPool {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(p.send(http.MethodGet, p.admin+"/roots/0", nil))

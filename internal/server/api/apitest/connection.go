@@ -46,8 +46,8 @@ func (c *RawConn) Send(text string) {
 	}
 }
 
-// Receive reads the next response, skipping a "100 Continue". method is the method of the request,
-// on which it depends whether the response has a body.
+// Receive reads the next response, skipping a "100 Continue". The request's method determines
+// whether the response has a body.
 func (c *RawConn) Receive(method string) Response {
 	c.t.Helper()
 	resp, err := http.ReadResponse(c.Reader, &http.Request{Method: method})

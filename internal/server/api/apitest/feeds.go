@@ -23,7 +23,7 @@ var WebSocketHeaders = []string{
 	"Connection", "Upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==",
 }
 
-// ReadUntil returns the first message from next that contains substring.
+// ReadUntil returns the first result of next() that contains substring.
 func ReadUntil(next func() string, substring string) string {
 	for {
 		if text := next(); strings.Contains(text, substring) {

@@ -154,8 +154,8 @@ func StartWithShops(t *testing.T) *Node {
 	return n
 }
 
-// AwaitStartedOperation is like AwaitOperation for an operation of db1. started is the response
-// that contains the operation's ID.
+// AwaitStartedOperation is like AwaitOperation for an operation of db1. It reads the operation's ID
+// from the given response.
 func (n *Node) AwaitStartedOperation(started Response) Response {
 	n.T.Helper()
 	id, _ := started.Get(n.T, "OperationId").(float64)

@@ -152,8 +152,8 @@ func (h *handler) deleteNode(r *web.Request) error {
 	return h.writeMemberResult(r, result, err, warnings...)
 }
 
-// readRemoval reads the parameters of a route that removes a node. The parameter force removes the
-// node even if the cluster then loses its majority.
+// readRemoval reads the parameters of a route that removes a node. The parameter "force" removes
+// the node even if the cluster then loses its majority.
 func readRemoval(r *web.Request) (membership.Removal, error) {
 	tag, err := nodeTagParam(r)
 	if err != nil {
@@ -169,7 +169,7 @@ func (h *handler) promoteNode(r *web.Request) error { return h.changeRole(r, sta
 // demoteNode makes a node a watcher, which receives the Raft log but does not vote.
 func (h *handler) demoteNode(r *web.Request) error { return h.changeRole(r, state.Watcher) }
 
-// changeRole gives the node in the parameter nodeTag another role in Raft. The parameter force
+// changeRole changes the Raft role of the node in the parameter "nodeTag". The parameter "force"
 // makes the change even if the nodes that respond would not be a majority afterwards.
 func (h *handler) changeRole(r *web.Request, role state.Role) error {
 	tag, err := nodeTagParam(r)

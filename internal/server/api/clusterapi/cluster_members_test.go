@@ -65,12 +65,11 @@ func waitForState(n *apitest.Node, description string, done func(*state.State) b
 // the test also calls the routes that wait for replication, inspect the cluster, finish an upgrade
 // and start an election.
 //
-// Node b first deletes the db1 that every test node starts with, because a node that has databases
-// cannot join. It cannot join with the tag FRGN, which has a special meaning in change vectors
-// (changevector.ForeignTag), and its URL cannot be changed to the URL of node a.
+// Node b's URL cannot be changed to the URL of node a.
 func TestCluster_NodeLifeCycle(t *testing.T) {
 	t.Parallel()
 	a, b := startNetworkedNode(t, 1), startNetworkedNode(t, 2)
+	// Every test node starts with db1, but a node with databases cannot join.
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 	waitForState(b, "b has no databases", func(s *state.State) bool { return s.DatabaseCount() == 0 })
 	hasRole := func(want state.Role) func(*state.State) bool {
@@ -83,6 +82,7 @@ func TestCluster_NodeLifeCycle(t *testing.T) {
 		}
 	}
 
+	// FRGN is reserved in change vectors (changevector.ForeignTag).
 	a.Want(http.StatusBadRequest, "PUT", "/admin/cluster/node?tag=FRGN&url="+b.URL, "")
 	a.Want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.URL, "").WantField(t, "B", "NodeTag")
 	waitForState(a, "B votes", hasRole(state.Member))

@@ -94,8 +94,7 @@ type clusterLink struct {
 const peerStatusTimeout = 500 * time.Millisecond
 
 // getClusterStatus returns the status of all nodes and databases, and recent events. It takes the
-// health and load of each node from the last report that the node has gossiped, which is the field
-// Record of its monitor.NodeOverview.
+// health and load of each node from its last gossiped report (monitor.NodeOverview.Record).
 func (h *handler) getClusterStatus(r *web.Request) error {
 	overview := h.monitor.ClusterOverview()
 	status := clusterStatusResponse{
@@ -183,8 +182,8 @@ func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) cluste
 	return status
 }
 
-// lagReason explains why the replica that link leads to lags behind the replica on the node source.
-// It returns "" if the target is up to date, or if nothing is known to be wrong with the link.
+// lagReason explains why the link's target replica lags behind the replica on the source node. It
+// returns "" if the target is up to date, or if nothing is known to be wrong with the link.
 func lagReason(overview *monitor.ClusterOverview, d *state.Database, source monitor.NodeOverview, link gossip.Link) string {
 	target, _ := overview.Node(link.To)
 	switch {

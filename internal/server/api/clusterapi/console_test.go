@@ -15,8 +15,7 @@ const consolePath = "/admin/console?serverScript=true"
 func scriptBody(script string) string { return `{"Script":` + strconv.Quote(script) + `}` }
 
 // The test drivers of RavenDB's client libraries form clusters by sending these scripts to the
-// admin console. test/e2e covers their effect on several nodes. The last script needs a Raft index
-// that the node has applied, and uses the Etag of the cluster topology for that.
+// admin console. test/e2e covers their effect on several nodes.
 func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -29,6 +28,7 @@ func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 		.Wait() ;; server.ServerStore.ValidateFixedPort=false`, nil)
 	wantResult(`server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();`, nil)
 	wantResult(`return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, true)
+	// The topology's Etag is a Raft index that the node has applied.
 	raftIndex := n.Want(http.StatusOK, "GET", "/cluster/topology", "").Get(t, "Etag")
 	wantResult(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, raftIndex), nil)
 }

@@ -87,10 +87,10 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backupSummaryJSON [
 // Promotables and rehabs do not count, since they lack data.
 func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
 
-// getDatabaseRecord returns the record of the database that the query parameter name selects. A
-// database record is the JSON object in the cluster state that defines a database: its topology,
-// settings, indexes and so on. If there is none, getDatabaseRecord responds with 404, which clients
-// turn into null.
+// getDatabaseRecord returns the record of the database in the query parameter "name". A database
+// record is the JSON object in the cluster state that defines a database: its topology, settings,
+// indexes and so on. If there is none, getDatabaseRecord responds with 404, which clients turn into
+// null.
 func (h *handler) getDatabaseRecord(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -8,21 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// The last request shows that the database still exists after the refused deletion.
 func TestDatabases_LockPreventsDeletion(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusNoContent, "POST", "/admin/databases/set-lock", `{"DatabaseNames":["db1"],"Mode":"PreventDeletesError"}`)
 	n.Want(http.StatusConflict, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`).WantError(t, "ConcurrencyException", "db1")
-	n.Want(http.StatusOK, "GET", "/databases/db1/info/tcp", "")
+	n.Want(http.StatusOK, "GET", "/databases/db1/info/tcp", "") // db1 still exists
 }
 
 // This test creates, disables, enables, deletes and recreates a database, and then tries invalid
-// names ("con" is a reserved device name on Windows). The first request has the ETag "undefined",
-// which some clients send when they create a database.
+// names.
 func TestDatabases_LifeCycle(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
+	// Some clients send the ETag "undefined" when they create a database.
 	resp := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Shop&replicationFactor=1&raft-request-id=r1",
 		`{"DatabaseName":"Shop","Settings":{"Indexing.Static.SearchEngineType":"Lucene","Odd":"1"},"Disabled":false}`, "ETag", `"undefined"`)
 	resp.WantField(t, "Shop", "Name")
@@ -61,6 +60,7 @@ func TestDatabases_LifeCycle(t *testing.T) {
 	// The name can be reused, and no data of the old database remains.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	n.Want(http.StatusNotFound, "GET", "/databases/Shop/docs?id=a", "")
+	// "con" is a reserved device name on Windows.
 	for _, bad := range []string{"a%2Fb", "a:b", "..", "con", strings.Repeat("n", 129), "ends."} {
 		n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name="+bad, `{}`)
 	}

@@ -17,9 +17,9 @@ const (
 	statusEventsMax = 200
 )
 
-// eventPage is one page of this node's event log. Last is the number of the newest event, and Saved
-// is the number of the newest event that is on disk. Error is the reason why events cannot be
-// saved, if any. More is true if further events match the query.
+// eventPage is one page of this node's event log. Last and Saved are the sequence numbers of the
+// newest event and of the newest event on disk. Error is the reason why events cannot be saved, if
+// any. More is true if further events match the query.
 type eventPage struct {
 	NodeTag string
 	// Started is the server's start time. Event numbers above Saved are reused after a crash, so a

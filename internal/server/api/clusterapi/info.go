@@ -37,8 +37,8 @@ func (h *handler) getBuildVersion(r *web.Request) error {
 	return nil
 }
 
-// writeBuildInfo writes the object from which clients read the server's version. It has the version
-// of the protocol (see web.CompatibleVersion), and not the release of Rookery.
+// writeBuildInfo writes the object from which clients read the server's version. It contains the
+// protocol version (see web.CompatibleVersion), not the Rookery release.
 func writeBuildInfo(r *web.Response) {
 	r.Str(`{"ProductVersion":"` + web.ProductVersion + `"`)
 	r.IntField(`,"BuildVersion":`, web.BuildNumber)

@@ -105,10 +105,10 @@ func (h *handler) killOperation(r *web.Request) error {
 }
 
 // remoteBackupOperation is the fallback for when requestedOperation fails with lookupErr. An
-// operation that is missing on this node may be a backup that runs on the node that owns the backup
-// task. remoteBackupOperation therefore looks the operation up on the owner, and cancels it if
-// cancel is set. It returns lookupErr if lookupErr does not report a missing operation, or if the
-// caller is not an administrator of the request's database.
+// operation missing here may be a backup running on its task's owner node. remoteBackupOperation
+// therefore looks the operation up on the owner, and cancels it if cancel is set. It returns
+// lookupErr if lookupErr does not report a missing operation, or if the caller is not an
+// administrator of the request's database.
 func (h *handler) remoteBackupOperation(r *web.Request, lookupErr error, cancel bool) (operation.Status, error) {
 	if r.DB == nil || !web.IsError[*operation.MissingError](lookupErr) || !r.Caller.May(access.AdminDatabase, r.DBName) {
 		return operation.Status{}, lookupErr

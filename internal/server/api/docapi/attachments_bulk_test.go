@@ -24,7 +24,7 @@ func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	for _, part := range []string{`"Name":"two"`, `,null,`, `"Name":"one"`, "second content", "first content"} {
 		i := strings.Index(resp.Body[offset:], part)
 		if i < 0 {
-			t.Fatalf("no %q after byte %d of %s", part, offset, resp.Body)
+			t.Fatalf("missing %q after byte %d of %s", part, offset, resp.Body)
 		}
 		offset += i
 	}

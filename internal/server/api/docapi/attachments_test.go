@@ -70,7 +70,7 @@ func TestBulkDocs_CopyRejectsExistingAttachmentName(t *testing.T) {
 		WantError(t, "ConcurrencyException", "but was expected not to exist")
 }
 
-// An attachment can refer to a document of the same batch whose ID the server completes.
+// An attachment can refer to a document with a server-generated ID in the same batch.
 func TestBulkDocs_AttachesToServerGeneratedIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -23,8 +23,8 @@ func attachmentFields(v jsondoc.Value) (id, name string, expected docstore.Expec
 }
 
 // decodePutAttachment decodes an AttachmentPUT. Its content is in a later part of the multipart
-// body, which readContents reads. If its ID is one that the server completes for an earlier put of
-// the batch, such as "users/", the attachment goes to the document of that put.
+// body, which readContents reads. If its ID is the incomplete ID of an earlier put in the batch,
+// such as "users/", the attachment goes to that put's document.
 func (b *bulkRequest) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
 	id, name, expected, err := attachmentFields(v)
 	if err != nil {

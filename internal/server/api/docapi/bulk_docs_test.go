@@ -110,7 +110,6 @@ func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, float64(1+2*(writers-1)), "CountOfDocuments")
 }
 
-// A cluster-wide batch stores documents.
 func TestBulkDocs_ClusterWidePut(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

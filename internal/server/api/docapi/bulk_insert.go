@@ -192,8 +192,8 @@ func (b *inflightBatch) done() <-chan struct{} {
 // written, but is stored only if prev succeeds. submit returns nil if batch is nil or empty.
 //
 // If the database rejects a command, it sets dbBatch.Failed to the index of that command in
-// batch.commands. The field starts at -1, so that awaitBatch can distinguish a rejected command
-// from any other error.
+// batch.commands. dbBatch.Failed starts at -1, so that awaitBatch can distinguish a rejected
+// command from any other error.
 func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *inflightBatch) *inflightBatch {
 	if batch == nil {
 		return nil

@@ -9,9 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// BenchmarkBulkInsert stores 1 KB documents, 10,000 per request, on an in-memory disk. The
-// expression "[,"[min(i, 1)] puts the opening bracket before the first command, and a comma before
-// each of the others.
+// BenchmarkBulkInsert stores 1 KB documents, 10,000 per request, on an in-memory disk.
 func BenchmarkBulkInsert(b *testing.B) {
 	n := apitest.Start(b)
 	line := strings.Repeat(`{"Product":"products/17-A","PricePerUnit":12.5,"Quantity":6},`, 14)
@@ -23,7 +21,7 @@ func BenchmarkBulkInsert(b *testing.B) {
 		for i := range count {
 			next++
 			fmt.Fprintf(&stream, `%c{"Id":"orders/%d","Type":"PUT","Document":{"Company":"companies/7-A","Lines":[%s{}],"@metadata":{"@collection":"Orders"}}}`,
-				"[,"[min(i, 1)], next, line)
+				"[,"[min(i, 1)], next, line) // "[" before the first command, "," before the others
 		}
 		stream.WriteString("]")
 		n.Want(http.StatusNoContent, "POST", bulkInsertPath, stream.String())

@@ -58,7 +58,7 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 
 // The commands before a rejected command are stored. Both the response and the operation's state
 // identify the rejected command. The last arguments of wantFailure are a substring of the error and
-// the IDs that must be stored. For command 3, "byte 1" matches only the first digit of its offset.
+// the IDs that must be stored.
 func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -78,6 +78,7 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 		}
 	}
 	twoValidPuts := "[" + putCommandJSON("a") + "," + putCommandJSON("b") + ","
+	// "byte 1" matches only the first digit of the offset.
 	wantFailure(400, "DocumentParseException", twoValidPuts+`{"Id":"c","Type":"PUT","Document":{"x":}}]`, `command 3 of the stream, byte 1`, "a", "b")
 	wantFailure(400, "BadRequestException", twoValidPuts+`{"Id":"c","Type":"PUT","Document":7}]`, `command 3 of the stream (PUT of "c", byte 1`, "a", "b")
 	wantFailure(400, "BadRequestException", twoValidPuts+`{"Id":"c","Type":"DELETE"}]`, `"DELETE"`, "a", "b")
@@ -237,7 +238,7 @@ func TestBulkInsert_SkipsUnchangedDocuments(t *testing.T) {
 }
 
 // A gzip body is decompressed. A body that only claims to be gzip is rejected, and so is another
-// encoding. The last request is rejected because the operation ID 7 was never reserved.
+// encoding.
 func TestBulkInsert_AcceptsGzipBody(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -252,15 +253,16 @@ func TestBulkInsert_AcceptsGzipBody(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", bulkInsertPath, body.String(), "Content-Encoding", "gzip")
 	n.Want(http.StatusBadRequest, "POST", bulkInsertPath, "[]", "Content-Encoding", "gzip")
 	n.Want(http.StatusNotImplemented, "POST", bulkInsertPath, "[]", "Content-Encoding", "br").WantError(t, "NotSupportedException", "encoding br")
+	// Operation ID 7 was never reserved.
 	n.Want(http.StatusConflict, "POST", bulkInsertPath+"?id=7", "[]")
 	if diff := cmp.Diff([]string{"a"}, allDocumentIDs(n)); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// Document extensions can be sent in the same stream. Attachment contents follow their command as
-// raw bytes; here they consist of JSON punctuation, which must not be parsed. The commas between
-// commands are optional, because clients omit some of them.
+// Attachments, counters and time series can be sent in the same stream. Attachment contents follow
+// their command as raw bytes; here they consist of JSON punctuation, which must not be parsed. The
+// commas between commands are optional, because clients omit some of them.
 func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

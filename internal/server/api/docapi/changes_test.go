@@ -196,9 +196,7 @@ func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 // Watches by ID, prefix and collection are case-insensitive. A change that matches several watches
 // is reported once, and nothing is reported for a watch that has ended.
 //
-// Ending a watch twice is harmless, and so is the empty command, with which the Node.js client ends
-// its topology watch. The final loop checks that the remaining kinds of watches can be started and
-// ended.
+// Ending a watch twice is harmless.
 func TestChanges_FilterByWatch(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -216,11 +214,12 @@ func TestChanges_FilterByWatch(t *testing.T) {
 	w.runCommand("unwatch-prefix", "users/1")
 	w.runCommand("unwatch-collection", "Orders")
 	w.runCommand("unwatch-collection", "Orders")
-	w.runCommand("")
+	w.runCommand("") // the Node.js client ends its topology watch with an empty command
 	n.Put("users/10", "Users")
 	n.Put("users/1", "Users")
 	n.Put("orders/1", "Orders")
 	w.wantNotifications("Put users/1 of Users at A:6")
+	// The remaining kinds of watches can be started and ended.
 	for _, names := range [][]string{
 		{"watch-indexes"},
 		{"watch-index", "a"},

@@ -31,12 +31,12 @@ type clusterBatch struct {
 	resultWriters []func(*clusterOutcome) error
 }
 
-// clusterOutcome holds what is needed to write the results of a committed cluster-wide batch. tx is
-// a snapshot taken after this node applied the batch, so it may also contain later writes.
+// clusterOutcome holds the data needed to write the results of a committed cluster-wide batch. tx
+// is a snapshot taken after this node applied the batch, so it may also contain later writes.
 type clusterOutcome struct {
 	*web.Response
 	raftIndex    uint64
-	changeVector string // the change vector entry that the transaction gives to every document that it writes
+	changeVector string // the change vector entry of every document written by the transaction
 	now          time.Time
 	tx           *storage.ReadTx
 	store        *docstore.Store
@@ -324,9 +324,9 @@ type orphanedGuard struct {
 	changeVector string
 }
 
-// findOrphaned returns the guards that still exist for the IDs whose documents were not found.
-// loaded has one entry for each element of ids. The session needs these guards to create the
-// documents again. g may be nil.
+// findOrphaned returns the remaining guards of the documents that were not found. loaded has one
+// entry for each element of ids. The session needs these guards to create the documents again. g
+// may be nil.
 func (g *LoadGuards) findOrphaned(loaded []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil

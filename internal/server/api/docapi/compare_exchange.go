@@ -144,7 +144,7 @@ func (h *handler) deleteCompareExchange(r *web.Request) error {
 	return h.proposeExchange(r, values.DeleteCompareExchange{Name: r.DBName, Key: key, Index: index})
 }
 
-// exchangeParams reads the query parameters key and index.
+// exchangeParams reads the query parameters "key" and "index".
 func exchangeParams(r *web.Request) (key string, index uint64, err error) {
 	if key = r.Params.Get("key"); key == "" {
 		return "", 0, &web.InvalidError{What: "parameter key", Want: "the key of a compare-exchange value"}

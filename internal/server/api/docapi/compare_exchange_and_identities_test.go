@@ -13,9 +13,9 @@ const cmpxchgPath = "/databases/db1/cmpxchg"
 
 // The index of a compare-exchange value is the Raft index of its last change. A put or delete whose
 // index does not match is not an HTTP error: the response has Successful set to false, and the
-// current value. The delete of a missing key also fails, and reports a newer index than that of any
-// earlier put. Values of every JSON type are returned unchanged; the loop derives a key for each
-// from its text.
+// current value. The delete of a missing key also fails, and reports a newer index than any earlier
+// put. Values of every JSON type are returned unchanged; the loop derives a key for each from its
+// text.
 func TestCompareExchange_PutGetDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

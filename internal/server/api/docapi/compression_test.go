@@ -13,7 +13,7 @@ func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	n := apitest.Start(t)
 	const configPath = "/databases/db1/documents-compression/config"
 	if initial := n.Want(http.StatusOK, "GET", configPath, ""); initial.Body != "null" {
-		t.Errorf("compression configuration: got %s, want null from the first GET, and a positive RaftCommandIndex from the POST", initial.Body)
+		t.Errorf("initial configuration = %s, want null", initial.Body)
 	}
 	body := `{"text":"` + strings.Repeat("again and ", 60) + `","@metadata":{"@collection":"Users"}}`
 	sizes := func() (stored, uncompressed float64) {
@@ -29,7 +29,7 @@ func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	}
 	resp := n.Want(http.StatusOK, "POST", "/databases/db1/admin/documents-compression/config", `{"Collections":["uSErs"],"CompressRevisions":false}`)
 	if index, _ := resp.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("compression configuration: got %s, want null from the first GET, and a positive RaftCommandIndex from the POST", resp.Body)
+		t.Errorf("POST response = %s, want a positive RaftCommandIndex", resp.Body)
 	}
 	n.Want(http.StatusOK, "GET", configPath, "").WantField(t, "uSErs", "Collections", 0)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getCounters returns the named counters of a document, with null for a missing one. Without names,
-// it returns all of them.
+// getCounters returns the requested counters of a document, with null for a missing one. Without
+// names, it returns all of them.
 func (h *handler) getCounters(r *web.Request) error {
 	id := r.Params.Get("docId")
 	if id == "" {
@@ -227,8 +227,8 @@ func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeCountersResult(r, c) }}, err
 }
 
-// writeCountersResult writes the result of a Counters command. It has one entry, with the final
-// value, for each counter that the command named and that exists afterwards.
+// writeCountersResult writes the result of a Counters command. It lists the final value of each
+// counter named by the command, if the counter still exists.
 func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)

@@ -1,7 +1,7 @@
-// Package docapi serves the HTTP routes for documents, batches, document extensions,
-// compare-exchange values and change notifications. The routes follow RavenDB's HTTP API, so
-// "clients" in the comments includes RavenDB's client libraries, and "version 4 clients" are those
-// of RavenDB 4.
+// Package docapi serves the HTTP routes for documents, batches, attachments, counters, time series,
+// revisions, compare-exchange values and change notifications. The routes follow RavenDB's HTTP
+// API, so "clients" in the comments includes RavenDB's client libraries, and "version 4 clients"
+// are the libraries for RavenDB 4.
 //
 // A batch is a list of commands that is sent to the route bulk_docs and committed atomically; its
 // types are named bulkRequest, bulkCommand and so on. A bulk insert is something else: a stream of

@@ -31,8 +31,7 @@ func TestPutDocument_RoundTrips(t *testing.T) {
 	}
 }
 
-// This test covers loads of one and of several IDs, their ETags, and includes. A missing document
-// stays 404 even with the ETag "404 Response", which clients send when they have cached an earlier 404.
+// This test covers loads of one and of several IDs, their ETags, and includes.
 func TestGetDocuments_ByID(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -44,6 +43,7 @@ func TestGetDocuments_ByID(t *testing.T) {
 	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", single.Header.Get("ETag"))
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz", "")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=", "")
+	// Clients send this ETag when they have cached an earlier 404.
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz", "", "If-None-Match", `"404 Response"`)
 
 	many := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&id=c&id=zzz&id=a&id=", "")

@@ -9,7 +9,7 @@ import (
 
 // getNextHiLo reserves a HiLo range: a range of numbers from which the client generates document
 // IDs without further requests. In an ID such as "users/17-A", the prefix "users" is the parameter
-// tag, and the suffix "A" is the response's ServerTag.
+// "tag", and the suffix "A" is the response's ServerTag.
 func (h *handler) getNextHiLo(r *web.Request) error {
 	tag := r.Params.Get("tag")
 	if tag == "" {
@@ -55,8 +55,8 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	return nil
 }
 
-// putReturnHiLo releases the unused end of a HiLo range. The parameter end is the highest number of
-// the range, and last is the highest number that the client has used.
+// putReturnHiLo releases the unused end of a HiLo range. The parameter "end" is the highest number
+// of the range, and "last" is the highest number that the client has used.
 func (h *handler) putReturnHiLo(r *web.Request) error {
 	for _, name := range [...]string{"end", "last"} {
 		if r.Params.Get(name) == "" {

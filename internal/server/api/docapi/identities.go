@@ -26,8 +26,8 @@ func (h *handler) postNextIdentity(r *web.Request) error {
 	return nil
 }
 
-// postSeedIdentity sets the latest value of an identity. Without force, it can only increase the
-// value.
+// postSeedIdentity sets the latest value of an identity. Without force=true, it can only increase
+// the value.
 func (h *handler) postSeedIdentity(r *web.Request) error {
 	name, err := identityName(r)
 	if err != nil {
@@ -64,7 +64,7 @@ func identityValue(result cluster.Result) int64 {
 	return result.Numbers[0]
 }
 
-// identityName reads the parameter name, and appends the trailing "|" if the client omitted it.
+// identityName reads the parameter "name", and appends the trailing "|" if the client omitted it.
 func identityName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -83,8 +83,7 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 }
 
-// Each patch in a batch works on the result of the commands before it. The first command is a put,
-// which has no PatchStatus, so the list of expected statuses starts with a placeholder.
+// Each patch in a batch works on the result of the commands before it.
 func TestBulkDocs_PatchesSeeEarlierCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -96,6 +95,7 @@ func TestBulkDocs_PatchesSeeEarlierCommands(t *testing.T) {
 		{"Type":"PATCH","Id":"c/2","Patch":{"Script":"this.v++"},"CreateIfMissing":{"v":5}},
 		{"Type":"PATCH","Id":"c/3","Patch":{"Script":"this.v++"}},
 		{"Type":"BatchPATCH","Ids":[{"Id":"c/1"},{"Id":"c/2"},{"Id":"c/4"}],"Patch":{"Script":"this.v += 10"}}]}`)
+	// Command 0 is a put, which has no PatchStatus.
 	for i, want := range []string{"", "Patched", "Patched", "Created", "Patched", "DocumentDoesNotExist"} {
 		if i > 0 {
 			resp.WantField(t, want, "Results", i, "PatchStatus")

@@ -14,7 +14,8 @@ import (
 // decodeReadSet decodes the property ReadSet of a batch, which lists the documents, ID prefixes and
 // collections that the client read. The batch is applied only if none of them has changed since.
 // Documents are compared by change vector; prefixes and collections need the property State, which
-// identifies the snapshot that the client read. present is false if the batch has no read set.
+// identifies the snapshot that the client read. The boolean result is false if the batch has no
+// read set.
 func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, present bool, err error) {
 	v, ok := body.Field("ReadSet")
 	if !ok || v.Kind() == jsondoc.Null {

@@ -25,10 +25,6 @@ const (
 // is write 1 of the client w. Only a client's last write has a receipt, so write 1 is rejected
 // after write 2. A read that sends a write's header Rookery-Position as Rookery-After is served
 // once the node has that write.
-//
-// The final loop advances the clock: CleanReceipts removes no receipt within receipt.Retention, and
-// removes the receipt of w after it. The loop's index, 0 or 1, is the expected number of removed
-// receipts.
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -46,6 +42,7 @@ func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// CleanReceipts removes 0 receipts within receipt.Retention, and 1 (client w's) after it.
 	for wantRemoved, clockOffset := range []time.Duration{receipt.Retention / 2, 2 * receipt.Retention} {
 		n.ClockOffset.Store(int64(clockOffset))
 		if removed, err := db.CleanReceipts(t.Context()); removed != wantRemoved || err != nil {

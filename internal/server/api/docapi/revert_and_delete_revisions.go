@@ -86,8 +86,8 @@ type removalProgress struct {
 	Warnings                           map[string]string
 }
 
-// postEnforceRevisions starts an operation that deletes the revisions that the configuration does
-// not keep, in all collections or in the given ones. In a collection without a configuration,
+// postEnforceRevisions starts an operation that deletes revisions no longer retained by the
+// configuration, in all collections or in the given ones. In a collection without a configuration,
 // revisions that were created on request (ForceRevisionCreation) are deleted only if the property
 // IncludeForceCreated is true.
 func (h *handler) postEnforceRevisions(r *web.Request) error {

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// revisionRoutes returns the routes for revisions. Their group in the HTTP reference also has the
-// routes for conflicts, and for the configuration of expiration, refresh and compression.
+// revisionRoutes returns the routes for revisions. Their group in the HTTP reference also includes
+// the routes for conflicts, and for the configuration of expiration, refresh and compression.
 func (h *handler) revisionRoutes() []web.Route {
 	return web.InGroup("Revisions", []web.Route{
 		{

@@ -102,9 +102,8 @@ func listRevisions(r *web.Request, id string, metadataOnly bool) error {
 	})
 }
 
-// getRevisionsBin lists the "revisions bin": the revisions that record the deletion of a document,
-// for documents that have not been created again. The newest come first, starting at the parameter
-// etag if it is given.
+// getRevisionsBin lists the "revisions bin": the delete revisions of documents that have not been
+// recreated. The newest come first, starting at the parameter etag if it is given.
 func (h *handler) getRevisionsBin(r *web.Request) error {
 	start, size, err := r.Page()
 	if err != nil {

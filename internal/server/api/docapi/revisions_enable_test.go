@@ -8,7 +8,7 @@ import (
 )
 
 // For a document that existed before revisions were enabled, the first change of any kind saves the
-// previous version as a revision, with the extensions that it had then.
+// previous version as a revision, with its attachments, counters and time series at that time.
 func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 	t.Parallel()
 	const (

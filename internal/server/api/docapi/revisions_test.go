@@ -178,8 +178,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 }
 
 // A query can include revisions by a path to change vectors, with or without alias and quotes, or
-// by a query parameter that holds paths or a change vector. The second loop has includes that are
-// rejected: an invalid date, and includes in a query with group by.
+// by a query parameter that holds paths or a change vector.
 func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -191,6 +190,7 @@ func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 			`{"Query":"from Us as u include revisions(`+include+`)","QueryParameters":{"path":["none","old.cv"],"vector":"`+first+`"}}`)
 		resp.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
 	}
+	// An invalid date is rejected, and so are includes in a query with group by.
 	for _, include := range []string{"revisions('2024-13-01')", "revisions('2024-01-01'), counters()", "counters('likes')", "timeseries('HeartRate')"} {
 		text := "from Us group by v include " + include + " select key()"
 		if resp := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(resp.Body, "cannot be included") &&

@@ -25,9 +25,9 @@ type handler struct {
 	bulkKinds []bulkKind
 }
 
-// Routes returns the routes for documents, batches, document extensions, compare-exchange values
-// and change notifications. Type names in their bodies and responses, such as Decided and Kept,
-// refer to the shared types in schemas.go of package api.
+// Routes returns the routes for documents, batches, attachments, counters, time series, revisions,
+// compare-exchange values and change notifications. Type names in their bodies and responses, such
+// as Decided and Kept, refer to the shared types in schemas.go of package api.
 func Routes(env *web.Env) []web.Route {
 	h := &handler{
 		env:        env,

@@ -14,9 +14,6 @@ import (
 // state, the field v is 1 in every document, the series has one entry, and users/2 exists but
 // users/3 does not. In the latest state, v is 2, the series has two entries, and users/3 exists but
 // users/2 does not.
-//
-// The variable v therefore serves as the expected number of entries too. The sum in the last
-// request yields 404 if status is 200, and 200 if it is 404.
 func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -47,6 +44,7 @@ func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 		n.Want(http.StatusOK, "GET", "/databases/db1/queries?query=from%20Users", "", headers...).WantField(t, v, "Results", 1, "v")
 		n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`, headers...).WantField(t, v, "Results", 1, "v")
 		n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "", headers...).WantField(t, count, "CountOfDocuments")
+		// The number of entries equals v in both states.
 		n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/stats?docId=users/1", "", headers...).WantField(t, v, "TimeSeries", 0, "NumberOfEntries")
 		multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", multiGetBody, headers...)
 		multiGet.WantField(t, v, "Results", 0, "Result", "Results", 0, "v")
@@ -56,6 +54,7 @@ func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 			status = http.StatusOK
 		}
 		n.Want(status, "HEAD", apitest.DocsPath+"?id=users/2", "", headers...)
+		// users/3 gets the opposite status.
 		n.Want(http.StatusOK+http.StatusNotFound-status, "HEAD", apitest.DocsPath+"?id=users/3", "", headers...)
 	}
 }

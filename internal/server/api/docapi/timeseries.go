@@ -194,8 +194,9 @@ func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.In
 	return timeseries.InstantOf(at), nil
 }
 
-// parseRanges reads the repeated parameters name, from and to. Each from and to belongs to the
-// closest name before it. parseRanges groups the ranges by series, in order of first appearance.
+// parseRanges reads the repeated parameters "name", "from" and "to". Each "from" and "to" belongs
+// to the closest preceding "name". parseRanges groups the ranges by series, in order of first
+// appearance.
 func parseRanges(params web.Params) ([][]requestedRange, error) {
 	var list []requestedRange
 	for i, param := range params {

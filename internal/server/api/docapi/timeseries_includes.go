@@ -136,7 +136,7 @@ func resolveSeriesIncludes(r *web.Request, tx *storage.ReadTx, id string, includ
 	return groupByName(list), nil
 }
 
-// resolveRange returns the time range that include selects in one series. For the most recent
+// resolveRange returns the time range that an include selects in one series. For the most recent
 // period or entries, it looks up where they begin.
 func resolveRange(r *web.Request, tx *storage.ReadTx, id, name string, include seriesInclude) (requestedRange, error) {
 	rng := include.requestedRange

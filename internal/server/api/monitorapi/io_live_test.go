@@ -36,7 +36,7 @@ type liveMessage struct {
 }
 
 // liveClient reads the live I/O feed and checks that no event is missing or duplicated. Events that
-// the server reports as dropped do not count as missing; the field lost sums them.
+// the server reports as dropped do not count as missing; liveClient.lost counts them.
 type liveClient struct {
 	conn          *websocket.Conn
 	lastSequence  uint64
@@ -188,7 +188,7 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
-		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
+		t.Errorf("the feed ended with %v, want StatusGoingAway", err)
 	}
 	n.WantSockets(0)
 }
@@ -207,7 +207,7 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("the feed ended with %v, want StatusGoingAway after the database closes, or StatusPolicyViolation after a client message", err)
+		t.Errorf("the feed ended with %v, want StatusPolicyViolation", err)
 	}
 	n.WantSockets(0)
 }

@@ -112,8 +112,8 @@ func writeIOEvents(r *web.Response, events []iometrics.Event) {
 	r.Str(`]`)
 }
 
-// writeIOTotals appends a comma and the property Totals, which has the statistics of each kind of
-// disk operation since the environment was opened. Failed and Slow are numbers of operations.
+// writeIOTotals appends a comma and the property Totals, which contains the statistics of each kind
+// of disk operation since the environment was opened. Failed and Slow are operation counts.
 func writeIOTotals(r *web.Response, list []iometrics.Totals) {
 	r.Str(`,"Totals":[`)
 	for i, t := range list {
@@ -158,8 +158,8 @@ func writeHistogram(r *web.Response, h *iometrics.Histogram) {
 	r.Str(`]`)
 }
 
-// writeIOMinutes appends a comma and the property History, which has the statistics of each kind of
-// disk operation for each recent minute.
+// writeIOMinutes appends a comma and the property History, which contains the statistics of each
+// kind of disk operation for each recent minute.
 func writeIOMinutes(r *web.Response, list []iometrics.Minute) {
 	r.Str(`,"History":[`)
 	for i, m := range list {

@@ -3,7 +3,7 @@ package monitorapi
 // Limits of requests and responses.
 const (
 	// ioFeedEventsMax is the maximum number of events in one message of the live I/O feed. A full
-	// message has about 350 KB.
+	// message is about 350 KB.
 	ioFeedEventsMax = 2048
 
 	// These limits apply to the WebSockets on which clients watch the node's HTTP requests

@@ -167,7 +167,7 @@ func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 func (c *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {
 	times, _ := s.CPUTimes()
 	metrics.Processor.Cores = runtime.NumCPU()
-	metrics.Processor.Process, metrics.Processor.Machine = times.SharesSince(c.prevCPU)
+	metrics.Processor.Process, metrics.Processor.Machine = times.UsageSince(c.prevCPU)
 	c.prevCPU = times
 }
 
@@ -192,7 +192,7 @@ func (h *handler) getProcessHistory(r *web.Request) error {
 			Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: newRuntimeMetrics(m.Reading),
 		}
 		if i > 0 {
-			sample.Process, sample.Machine = m.CPU.SharesSince(prev)
+			sample.Process, sample.Machine = m.CPU.UsageSince(prev)
 		}
 		prev = m.CPU
 		history.Results = append(history.Results, sample)

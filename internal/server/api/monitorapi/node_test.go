@@ -182,7 +182,7 @@ func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 		`{"Key":"DataDir","Value":"elsewhere","Default":"rookery-data","Source":"DatabaseRecord",`,
 	} {
 		if !strings.Contains(body, want) {
-			t.Errorf("%s is missing in %s", want, body)
+			t.Errorf("%s is missing from %s", want, body)
 		}
 	}
 	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", twentySteps)

@@ -10,8 +10,7 @@ import (
 )
 
 // The used, free and preallocated space in the report must add up to the size of the data file. The
-// documents range from a few bytes to more than two pages. "documents.etag" is the name of one of
-// the structures: the tree that orders the documents by etag.
+// documents range from a few bytes to more than two pages.
 func TestStorageReport_AccountsForDataFile(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -35,6 +34,7 @@ func TestStorageReport_AccountsForDataFile(t *testing.T) {
 			t.Errorf("got details without requesting them: %s", resp.Body)
 		}
 		detailed := n.Want(http.StatusOK, "GET", path+"?details=true", "")
+		// documents.etag is the tree that orders documents by etag.
 		for _, want := range []string{`"Density":`, `"RowBytes":`, `"documents.etag"`} {
 			if !strings.Contains(detailed.Body, want) {
 				t.Errorf("%s is missing from the detailed report %s", want, detailed.Body)

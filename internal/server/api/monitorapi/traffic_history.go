@@ -26,7 +26,7 @@ type requestSum struct {
 
 // requestHistory holds the sums of the most recent seconds in which requests finished. Requests are
 // added to the sums of currentSecond, a Unix time. When another second starts, those sums move to
-// past, which drops its oldest sums when it is full.
+// requestHistory.past, which drops its oldest sums when it is full.
 //
 // A requestHistory is not safe for concurrent use; Traffic.mu guards it.
 type requestHistory struct {
@@ -70,9 +70,8 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	}
 }
 
-// sums returns all sums that the history still has, oldest first. If it has dropped sums,
-// completeFrom is a Unix time such that list has all sums of that second and of every later second.
-// Otherwise completeFrom is 0.
+// sums returns all retained sums, oldest first. If it has dropped sums, completeFrom is the Unix
+// time from which the list is complete. Otherwise completeFrom is 0.
 func (h *requestHistory) sums() (list []requestSum, completeFrom int64) {
 	list, lost := h.past.Since(0, requestSumsMax, nil)
 	if lost > 0 {

@@ -53,7 +53,7 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	return r.JSON(map[state.CodeKind][]code{kind: results})
 }
 
-// postAnalyzerTest returns the terms that an analyzer produces for a text. The request has the
+// postAnalyzerTest returns the terms that an analyzer produces for a text. The request contains the
 // analyzer's code, which is usually a recipe: JSON that names a tokenizer and a list of filters
 // (text.Recipe). Nothing is stored.
 func (h *handler) postAnalyzerTest(r *web.Request) error {

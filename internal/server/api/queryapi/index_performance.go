@@ -21,12 +21,12 @@ type indexPerformance struct {
 // combined. It is the JSON form of index.BatchStats.
 //
 // ID is the sequence number of these statistics in the index's history, and Batches is the number
-// of batches combined. An item is a document or, if the index maps document extensions, one of
-// those, such as a counter. InputCount counts the items passed to the maps, OutputCount the index
-// entries that the maps produced, RemovedCount the deleted items whose entries were removed, and
-// ChangedResults the reduce results that changed. FailedCount counts both the items whose map
-// failed and the groups whose reduce or output document failed. Size is the memory of the buffered
-// index entries in bytes. EndedBy is the reason why the batch ended (index.EndReason).
+// of batches combined. An item is a document, or the counter or time series data that the index
+// maps instead. InputCount counts the items passed to the maps, OutputCount the index entries that
+// the maps produced, RemovedCount the deleted items whose entries were removed, and ChangedResults
+// the reduce results that changed. FailedCount counts both the items whose map failed and the
+// groups whose reduce or output document failed. Size is the memory of the buffered index entries
+// in bytes. EndedBy is the reason why the batch ended (index.EndReason).
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -47,8 +47,8 @@ type stepPerformance struct {
 	Operations   []stepPerformance
 }
 
-// readIndexPerformance returns the statistics from an index's batch history whose sequence numbers
-// are greater than afterID, oldest first, and at most limit of them.
+// readIndexPerformance returns up to limit entries of an index's batch history with sequence
+// numbers above afterID, oldest first.
 func readIndexPerformance(idx index.Listed, afterID uint64, limit int) indexPerformance {
 	list, lost := idx.Batches(afterID, limit, nil)
 	perf := indexPerformance{Name: idx.Definition().Name, Lost: lost, Performance: []batchPerformance{}}

@@ -96,7 +96,7 @@ func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePa
 	return []reduce.TreePath{path}, nil
 }
 
-// restoreCasing replaces the document IDs in paths with the IDs as stored, because the index has
+// restoreCasing replaces the document IDs in paths with the IDs as stored, because the index stores
 // them only in lower case.
 func restoreCasing(tx storage.Tx, store *docstore.Store, paths []reduce.TreePath) (err error) {
 	for _, path := range paths {
@@ -117,8 +117,8 @@ func restoreCasing(tx storage.Tx, store *docstore.Store, paths []reduce.TreePath
 // is the map result of the requested document, and Rows is the number of map results under an item.
 //
 // Nodes lists the tree nodes from the root down. A node of Level 0 holds map results. Chosen is the
-// position in Items of the item through which the path continues, or -1 if it ends at this node.
-// Size is the length of an item's value in bytes, even if the value is too long to be shown.
+// index in Items of the item through which the path continues, or -1 if it ends at this node. Size
+// is the length of an item's value in bytes, even if the value is too long to be shown.
 func writeTreePath(r *web.Response, path *reduce.TreePath) {
 	r.Str(`{"Key":`)
 	r.Raw(path.Key)

@@ -2,8 +2,8 @@ package queryapi
 
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
-// IndexTypes returns the named types to which the descriptions of the index routes refer in their
-// Bodies and Responses. Package openapi explains the notation.
+// IndexTypes returns the request and response schemas of the index routes. Package openapi explains
+// the notation.
 func IndexTypes() []openapi.Type {
 	return []openapi.Type{
 		{Name: "Code", Definition: `{Name: string, Code: string, ServerWide?: bool, ...}`},
@@ -23,9 +23,11 @@ func IndexTypes() []openapi.Type {
 		{Name: "IndexError", Definition: `{Timestamp: time, Document: string | null, Action: string, Error: string}`},
 		{Name: "IndexTest", Description: "The output of a definition for some documents. ReduceResults is null without a reduce.", Definition: `{Documents: int, EndedBy: 'Done' | 'Bytes' | 'Time', Fields: string[],
 			MapResults: {Document: string, Rows: object[]}[], ReduceResults: object[] | null, AllReduceResults: bool, Errors: IndexError[], QueryResults: Rows | null}`},
+		// Chosen is the index in Items through which the path continues, or -1 if it ends there.
 		{Name: "MapReduce", Description: "Reduce results with their trees. A value above 4,096 bytes is null, and a Size of 0 means that the reduce failed.", Definition: `{Name: string, CountOfResults: int,
 			CountOfDocuments: int, Results: {Key: any[], Result: object | null, Row: object | null,
 			Nodes: {Level: int, Chosen: int, Items: {Number: int, Document: string | null, Rows: int, Value: object | null, Size: int}[]}[]}[]}`},
+		// Took is the timing of an indexing batch or of one of its steps.
 		{Name: "Took", Definition: `{Name: string, DurationInMs: number, Operations: Took[]}`},
 	}
 }

@@ -24,9 +24,9 @@ type streamFormat uint8
 
 const (
 	streamJSON streamFormat = iota // one object, with the results last, in the property Results
-	// streamJSONL writes one object per line. For a query, the first line has the statistics, and
-	// each further line has a result as the property Item. For a document stream, it is the same as
-	// streamBareLines.
+	// streamJSONL writes one object per line. For a query, the first line contains the statistics,
+	// and each further line contains a result as the property Item. For a document stream, it is
+	// the same as streamBareLines.
 	streamJSONL
 	streamCSV       // CSV with a header row
 	streamArray     // a bare array of results, for saving to a file

@@ -119,7 +119,7 @@ func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metada
 	return nil
 }
 
-// SkipTake yields at most take elements of all, after the first skip elements.
+// SkipTake yields the elements of a sequence at indexes [skip, skip+take).
 func SkipTake[T any](all iter.Seq2[T, error], skip, take int) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		n := 0

@@ -17,8 +17,7 @@ func PatchResponse(r *web.Response, out *patch.Outcome, debug bool) {
 // PatchOutcome appends the status of a patch and the properties that every patch response has. The
 // status comes first, as a bare value: the caller must have opened the object and written the name
 // of the status property, and must close the object. If debug is set, PatchOutcome includes the
-// lines that the script has output, and its actions, which are its calls of functions that write,
-// such as put.
+// script's output and its actions: calls to write functions such as put.
 func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
 	r.Quote(string(out.Status))
 	if out.ChangeVector != "" {

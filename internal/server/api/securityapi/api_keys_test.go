@@ -44,14 +44,13 @@ func TestAPIKeys_AuthenticateOnSecuredNode(t *testing.T) {
 	}
 }
 
-// testKeyLifeCycle creates, uses, edits and revokes a key. The text of a key is
-// "rk1-<ID>-<secret>-<checksum>", so splitting it at "-" yields the ID at index 1 and the secret at
-// index 2.
+// testKeyLifeCycle creates, uses, edits and revokes a key.
 func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(`"Name":"old",` + apitest.ReaderGrant)
 	_, second := n.CreateAPIKey(`"Name":"new",` + apitest.ReaderGrant)
 	lastUsed := func() any {
 		list := n.Want(200, "GET", apitest.APIKeysPath, "")
+		// A key has the form "rk1-<ID>-<secret>-<checksum>".
 		if strings.Contains(list.Body, strings.Split(key, "-")[2]) {
 			t.Error("the list of API keys contains a key's secret")
 		}
@@ -178,8 +177,7 @@ func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper
 // testStudioSessions checks the session cookie of the Studio: its attributes, that only requests
 // from the server's own origin may use it, and that it ends with a sign-out or after 12 hours.
 //
-// Each row of the table of foreign origins holds the values of the headers Sec-Fetch-Site and
-// Origin. A cookie must not work as a bearer token, nor a token as a cookie.
+// A cookie must not work as a bearer token, nor a token as a cookie.
 func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)

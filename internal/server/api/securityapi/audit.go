@@ -59,8 +59,8 @@ func (h *handler) getAudit(r *web.Request) error {
 }
 
 // getAuditVerification checks that this node's audit log has not been tampered with, and lists the
-// problems found. Anchored is the number of the newest entry that is confirmed by an anchor, a hash
-// stored in the cluster state, or 0 if there is no such entry.
+// problems found. Anchored is the sequence number of the newest entry confirmed by an anchor, a
+// hash stored in the cluster state, or 0 if there is no such entry.
 func (h *handler) getAuditVerification(r *web.Request) error {
 	log, err := h.auditLog()
 	if err != nil {

@@ -56,7 +56,7 @@ func (h *handler) certificates(r *web.Request, requestID string) (*security.Regi
 }
 
 // requireSecurity returns the node's security service. On an unsecured server it returns an error
-// that names the feature that needs security.
+// that names the given feature.
 func (h *handler) requireSecurity(feature string) (*security.Service, error) {
 	if h.server.Security() == nil {
 		return nil, &web.UnsupportedError{What: "the use of " + feature + " on an unsecured server", Hint: "start the server with --secure"}
@@ -111,7 +111,7 @@ func (h *handler) postCertificate(r *web.Request) error {
 func buildCertificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
-		return nil, fault.Errorf(fault.Invalid, "a PFX file cannot have this password: %v", err)
+		return nil, fault.Errorf(fault.Invalid, "cannot use this password for a PFX file: %v", err)
 	}
 	key, err1 := cert.KeyPEM(pair.Key)
 	combined, err2 := pair.PEM()

@@ -20,9 +20,6 @@ func startWithEncryption(t *testing.T) *apitest.Node {
 
 // The tests in this file are named after the routes under /admin/secrets, which handle the
 // encryption keys of databases. They are unrelated to the secret store.
-//
-// This test first checks that a generated key is returned as plain text that must not be cached. If
-// not, it prints the headers Content-Type and Cache-Control, separated by "|".
 func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	t.Parallel()
 	n := startWithEncryption(t)
@@ -31,7 +28,7 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 		t.Fatalf("generated key = %q (decoding error %v), want 32 bytes in base64", generated.Body, err)
 	}
 	if got := generated.Header.Get("Content-Type") + "|" + generated.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
-		t.Error(got)
+		t.Errorf("Content-Type|Cache-Control = %q, want text/plain; charset=utf-8|no-store", got)
 	}
 	if second := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); second.Body == generated.Body {
 		t.Error("two requests generated the same key")

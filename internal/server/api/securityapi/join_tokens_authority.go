@@ -30,9 +30,9 @@ func describeToken(t security.JoinToken) map[string]any {
 	}
 }
 
-// postJoinToken creates a token with which new nodes can join the cluster. Only this response has
-// the secret token, both by itself (Token) and as part of the command line that joins a node
-// (Command).
+// postJoinToken creates a token with which new nodes can join the cluster. Only this response
+// contains the secret token, both by itself (Token) and as part of the command line that joins a
+// node (Command).
 func (h *handler) postJoinToken(r *web.Request) error {
 	sec, err1 := h.requireSecurity("join tokens")
 	body, err2 := r.ReadObject()
@@ -87,8 +87,8 @@ func (h *handler) deleteJoinToken(r *web.Request) error {
 }
 
 // getAuthority lists the cluster's certificate authorities and the certificate of each node. This
-// shows the progress of a rotation, which replaces the authority (see rotateAuthority): Current is
-// true for a node whose certificate is from the authority that now signs certificates.
+// shows the progress of a rotation, which replaces the CA (see rotateAuthority): Current is true
+// for a node whose certificate was issued by the current CA.
 func (h *handler) getAuthority(r *web.Request) error {
 	sec, err := h.requireSecurity("a certificate authority")
 	if err != nil {
@@ -112,8 +112,8 @@ func (h *handler) getAuthority(r *web.Request) error {
 }
 
 // rotateAuthority replaces the cluster's certificate authority, and responds like getAuthority. The
-// parameter "now" is for a compromised authority: it also revokes all join tokens, and retires the
-// old authority without waiting for offline nodes.
+// parameter "now" is for a compromised CA: it also revokes all join tokens, and retires the old CA
+// without waiting for offline nodes.
 func (h *handler) rotateAuthority(r *web.Request) error {
 	sec, err1 := h.requireSecurity("a certificate authority")
 	immediately, err2 := r.BoolParam("now")

@@ -32,7 +32,7 @@ func TestDescriptions_MatchServerCertificateResponses(t *testing.T) {
 
 // serverPFX returns a server certificate with its key, as a PFX file. The tests do not trust its
 // issuer, so it names an address other than the one that they connect to. For their address, the
-// node then keeps presenting the certificate from the cluster's own authority.
+// node then keeps presenting the certificate from the cluster's own CA.
 func serverPFX(t *testing.T) []byte {
 	t.Helper()
 	must := func(err error) {

@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// This file has the routes of the secret store, in which the cluster keeps credentials for other
-// systems, such as cloud storage, by name (security.Secrets). None of the routes returns the value
-// of a secret.
+// This file contains the routes of the secret store, in which the cluster keeps credentials for
+// other systems, such as cloud storage, by name (security.Secrets). None of the routes returns the
+// value of a secret.
 
 // putStoredSecret creates or replaces a secret, whose value is the body.
 func (h *handler) putStoredSecret(r *web.Request) error {

@@ -56,7 +56,7 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 
 // getServerCertificates lists the certificates that this node presents to clients, in order of
 // preference. AcmeError is the error of the node's last attempt to order a certificate from a
-// public authority through ACME, or null if that attempt did not fail.
+// public CA through ACME, or null if that attempt did not fail.
 func (h *handler) getServerCertificates(r *web.Request) error {
 	sec, err := h.requireServerCertificate()
 	if err != nil {

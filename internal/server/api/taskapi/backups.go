@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// This file has the routes that define and run backups. The status routes are in backup_status.go.
+// This file contains the routes that define and run backups. The status routes are in
+// backup_status.go.
 
 // backupDefinitionBytesMax limits a backup definition. It is large enough for a server-wide
 // definition that excludes thousands of databases.
@@ -148,7 +149,7 @@ func (h *handler) startVerification(r *web.Request) error {
 	return h.startBackupRun(r, schedule.Verify)
 }
 
-// startBackupRun has the owner of the task in the parameter "taskId" start a backup, a restore
+// startBackupRun asks the owner of the task in the parameter "taskId" to start a backup, a restore
 // drill or a verification, depending on kind. It responds with the owner's tag and the ID of the
 // operation on that node.
 func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
@@ -177,7 +178,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	text := r.Params.Get("operationId")
 	reservedOperationID, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
 	if err != nil {
-		return &web.InvalidError{What: "parameter operationId", Value: text, Want: "the number of an operation"}
+		return &web.InvalidError{What: "parameter operationId", Value: text, Want: "an operation ID"}
 	}
 	task, err := readBackupTask(r)
 	if err != nil {

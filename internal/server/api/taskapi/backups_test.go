@@ -23,7 +23,7 @@ const (
 )
 
 // startBackupNode starts a node that allows local backups in the folder /safe of its in-memory
-// disk. Relative folders, such as that in rareSchedule, are resolved against /safe.
+// disk. Relative folders, such as the one in rareSchedule, are resolved against /safe.
 func startBackupNode(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")

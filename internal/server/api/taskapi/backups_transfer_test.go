@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// An export has a backup task without its key, and an import creates the task disabled. The last
-// two imports skip their task: db1 already has a task of that name, and the schedule "never" is
-// invalid.
+// An export contains a backup task without its key, and an import creates the task disabled. The
+// last two imports skip their task: db1 already has a task of that name, and the schedule "never"
+// is invalid.
 func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
@@ -24,7 +24,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 			t.Errorf("import report = %s, want a note with %q", report, note)
 		}
 	}
-	// Put the key itself into the file, as an export from RavenDB has it.
+	// Put the key itself into the file, as in a RavenDB export.
 	importAndWantNote("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
 	got.WantField(t, true, "Tasks", 0, "Disabled")

@@ -102,8 +102,8 @@ type connectionUsage struct {
 }
 
 // getConnectionStrings lists the connection strings, optionally filtered by type and name. The
-// response has each of them twice: its definition, with secrets masked, in a property for its type
-// such as SqlConnectionStrings, and its connectionUsage in Results.
+// response contains each of them twice: its definition, with secrets masked, in a property for its
+// type such as SqlConnectionStrings, and its connectionUsage in Results.
 func (h *handler) getConnectionStrings(r *web.Request) error {
 	typeFilter, err := readConnectionType(r)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// The test deploys one definition file for each group of ongoing tasks to the node source.
+// The test deploys one definition file for each group of ongoing tasks to the source node.
 // Deploying the same files again, or their export, must change nothing. The export is then deployed
-// to the node target, whose own export must be identical. Exported files omit Disabled, so the test
+// to the target node, whose own export must be identical. Exported files omit Disabled, so the test
 // inserts it to keep the copied tasks from running; a later update must leave them disabled.
 func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	t.Parallel()

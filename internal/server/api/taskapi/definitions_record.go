@@ -151,8 +151,8 @@ func (d deployment) indexKind() *deploy.Kind {
 }
 
 // prepareIndex validates a change of an index before anything is applied. It honors the lock mode
-// of the existing index, and checks that the new definition compiles. all holds all changes of the
-// plan.
+// of the existing index, and checks that the new definition compiles. The last argument lists all
+// changes in the plan.
 func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	var old *index.Definition
 	if c.Old != nil {

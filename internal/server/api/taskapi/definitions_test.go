@@ -54,8 +54,8 @@ func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...stri
 
 const ordersIndex = `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"]}`
 
-// The test deploys definition files to the node source; deploying them again must change nothing.
-// It copies their export to the node target, whose own export must be identical, and where the
+// The test deploys definition files to the source node; deploying them again must change nothing.
+// It copies their export to the target node, whose own export must be identical, and where the
 // backup task and the subscription with a webhook must start disabled. Finally, pruning deletes
 // every definition that has no file, but is refused if there are no files at all.
 func TestDefinitions_RoundTrip(t *testing.T) {
@@ -148,7 +148,7 @@ func TestDefinitions_SecretsAreNeitherExportedNorLost(t *testing.T) {
 		`{"Name":"hook","Query":"from Orders","Disabled":true,"Webhook":{"Url":"https://example.invalid/canary"}}`)
 	exported := n.Want(http.StatusOK, "GET", definitionsPath, "").Body
 	if strings.Contains(exported, "canary") || strings.Contains(exported, backupKey) {
-		t.Errorf("the export has a secret: %s", exported)
+		t.Errorf("the export contains a secret: %s", exported)
 	}
 	deploy(other, "", exported, false, "Refused subscriptions/hook.json", "Refused backups/rare.json")
 

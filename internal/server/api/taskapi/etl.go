@@ -69,7 +69,7 @@ func (h *handler) dryRunETL(r *web.Request) error {
 	}
 	if len(body.Configuration) == 0 && name == "" {
 		return &web.InvalidError{
-			What: "property Configuration", Want: "a task as it is put, or the name of a stored one in the parameter name",
+			What: "property Configuration", Want: "a task definition, or the name of a stored one in the parameter name",
 		}
 	}
 	runner, task, err := h.ongoing.ETLTask(r.HTTP.Context(), r.DBName, name, body.Configuration)
@@ -86,8 +86,8 @@ func (h *handler) dryRunETL(r *web.Request) error {
 }
 
 // checkETL connects to the destination of an ETL task, and reports whether it is reachable, and
-// which permissions and tables that the task needs are missing there. The task is the stored task
-// in the parameter "name", or else the definition in the body.
+// which required permissions and tables are missing. The task is the stored task in the parameter
+// "name", or else the definition in the body.
 func (h *handler) checkETL(r *web.Request) (err error) {
 	var text []byte
 	name := r.Params.Get("name")
@@ -97,7 +97,7 @@ func (h *handler) checkETL(r *web.Request) (err error) {
 		}
 		if len(text) == 0 {
 			return &web.InvalidError{
-				What: "the request body", Want: "a task as it is put, or the name of a stored one in the parameter name",
+				What: "the request body", Want: "a task definition, or the name of a stored one in the parameter name",
 			}
 		}
 	}

@@ -72,8 +72,8 @@ func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 // test then replaces the script and resets the task. The destination receives 4 deliveries:
 // orders/1 before the reset, and all three orders after it.
 //
-// Finally, the test pauses the task and waits until no node runs it any more ("Holder":null). The
-// tombstone of a document that is deleted then must be retained for the task.
+// Finally, the test pauses the task and waits until no node runs it any more. The tombstone of a
+// document that is deleted then must be retained for the task.
 func TestETL_DeliversDocumentsAndManagesDeadLetters(t *testing.T) {
 	t.Parallel()
 	n, store := startETLNode(t)
@@ -102,7 +102,7 @@ func TestETL_DeliversDocumentsAndManagesDeadLetters(t *testing.T) {
 	}
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/pause?name=sales", "")
-	awaitETL(n, "/databases/db1/tasks/status", `"Holder":null`)
+	awaitETL(n, "/databases/db1/tasks/status", `"Holder":null`) // no node runs the task
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=orders/1", "")
 	awaitETL(n, etlStatsPath, `"HeldTombstones":1`, `"Status":"Paused"`)
 }
@@ -146,5 +146,5 @@ func TestETL_RejectsInvalidRequests(t *testing.T) {
 	wantError(http.StatusBadRequest, "GET", "/databases/db1/etl/dead-letters", "", "parameter name")
 	wantError(http.StatusBadRequest, "POST", etlPath+"/test", "{}", "Configuration")
 	wantError(http.StatusNotFound, "POST", etlPath+"/test?name=sales", `{"DocumentIds":["orders/9"]}`, "orders/9")
-	wantError(http.StatusBadRequest, "POST", etlPath+"/check", "", "a task as it is put")
+	wantError(http.StatusBadRequest, "POST", etlPath+"/check", "", "a task definition")
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-// This file has the routes for "ongoing tasks" as the official clients use the term. That includes
-// subscriptions and backups, in addition to the tasks that the cluster state calls ongoing
+// This file contains the routes for "ongoing tasks" as the official clients use the term. That
+// includes subscriptions and backups, in addition to the tasks that the cluster state calls ongoing
 // (state.OngoingTask). A handler for one task therefore has three cases, selected by the parameter
 // "type": a backup (isBackupRequest), a state.OngoingTask (isOngoingRequest), and otherwise a
 // subscription.
 
-// unsupportedTaskTypes are the task types that clients know and this version does not have.
+// unsupportedTaskTypes are the task types known to clients but not implemented in this version.
 var unsupportedTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
 
 const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, " +

@@ -37,10 +37,9 @@ func (b fakeBroker) Acknowledge(context.Context) error {
 	return nil
 }
 
-// The sink's script stores each message as the document users/<N>. The sink is created with
-// MentorName, which is the Node.js client's name for the property MentorNode. A dry run accepts the
-// message as a JSON string or as a JSON object, and writes nothing. Of the two real messages,
-// "broken" is not JSON and becomes a dead letter.
+// The sink's script stores each message as the document users/<N>. A dry run accepts the message as
+// a JSON string or as a JSON object, and writes nothing. Of the two real messages, "broken" is not
+// JSON and becomes a dead letter.
 func TestQueueSink_StoresMessagesAndDeadLetters(t *testing.T) {
 	t.Parallel()
 	const sinkPath = "/databases/db1/admin/queue-sink"
@@ -59,6 +58,7 @@ func TestQueueSink_StoresMessagesAndDeadLetters(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
 		`{"Name":"mq","Type":"Queue","BrokerType":"RabbitMq","RabbitMqConnectionSettings":{"ConnectionString":"amqp://u:p@mq/"}}`)
 	n.Want(http.StatusBadRequest, "PUT", sinkPath, sinkJSON(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
+	// MentorName is the Node.js client's name for MentorNode.
 	id := n.Want(http.StatusOK, "PUT", sinkPath, sinkJSON(`"MentorName":"A",`)).Get(t, "TaskId")
 	info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=QueueSink&taskName=in", "")
 	info.WantField(t, "RabbitMq", "Configuration", "BrokerType")

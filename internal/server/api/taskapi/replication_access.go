@@ -104,8 +104,8 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 
 // generateSinkCertificate creates a certificate, which has no permissions until it is registered.
 // In the response, PublicKey is the certificate alone, to be registered with the hub, and
-// Certificate is a PFX file that also has the private key, for the sink. The server does not keep
-// the private key.
+// Certificate is a PFX file that also contains the private key, for the sink. The server does not
+// keep the private key.
 func (h *handler) generateSinkCertificate(r *web.Request) error {
 	days, err := r.IntParam("validDays", 0)
 	if err != nil || days > sinkCertificateDaysMax {

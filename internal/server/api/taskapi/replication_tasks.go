@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
-// This file has the routes that define replication between clusters. The routes for the
+// This file contains the routes that define replication between clusters. The routes for the
 // certificates of sinks are in replication_access.go. The routes for server-wide tasks are here
 // too; they pass requests for backups on to the handlers in backups.go.
 

@@ -77,7 +77,7 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 
 // readRestoreRequest decodes a body that identifies a backup. Its errors never quote a value,
 // because some values are secrets. They also omit the prefix "Source." from property names, which
-// comes from the restore.Source that the request types embed and does not appear in the JSON.
+// comes from the embedded restore.Source and does not appear in the JSON.
 //
 // Properties that are null or "" are ignored, and so are annotations such as "$type", whose name
 // starts with "$". Any other unknown property is rejected, so that a misspelled PointInTime cannot

@@ -57,7 +57,7 @@ func Routes(env *web.Env) []web.Route {
 }
 
 // taskRoutes returns Rookery's own routes for tasks of any kind, including built-in tasks such as
-// expiration. They select a task by name. ongoingTaskRoutes has their RavenDB-compatible
+// expiration. They select a task by name. ongoingTaskRoutes returns their RavenDB-compatible
 // counterparts.
 func (h *handler) taskRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of a task, such as Expiration"}

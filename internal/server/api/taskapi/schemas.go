@@ -2,8 +2,8 @@ package taskapi
 
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
-// BackupTypes returns the named OpenAPI types of the backup routes. Routes refer to the types of
-// this file in their Bodies and Responses; package openapi explains the notation.
+// BackupTypes returns the request and response schemas of the backup routes. Package openapi
+// explains the notation.
 func BackupTypes() []openapi.Type {
 	return []openapi.Type{
 		{
@@ -35,7 +35,7 @@ func BackupTypes() []openapi.Type {
 	}
 }
 
-// ConnectionTypes returns the named OpenAPI types of the connection string routes.
+// ConnectionTypes returns the schemas of the connection string routes.
 func ConnectionTypes() []openapi.Type {
 	return []openapi.Type{{
 		Name: "ConnectionString", Description: "The other properties depend on `Type`: see [connection strings](connection-strings.md).",
@@ -43,7 +43,7 @@ func ConnectionTypes() []openapi.Type {
 	}}
 }
 
-// ETLTypes returns the named OpenAPI types of the ETL routes.
+// ETLTypes returns the schemas of the ETL routes.
 func ETLTypes() []openapi.Type {
 	const status = `'Running' | 'Idle' | 'Retrying' | 'Paused'`
 	return []openapi.Type{
@@ -77,7 +77,7 @@ func ETLTypes() []openapi.Type {
 	}
 }
 
-// ReplicationTypes returns the named OpenAPI types of the replication routes.
+// ReplicationTypes returns the schemas of the replication routes.
 func ReplicationTypes() []openapi.Type {
 	const task = "TaskId?: int | null, Name?: string | null, Disabled?: bool | null, MentorNode?: string | null, PinToMentorNode?: bool | null"
 	const delay = "DelayReplicationFor?: span | null"
@@ -109,7 +109,7 @@ func ReplicationTypes() []openapi.Type {
 	}
 }
 
-// RestoreTypes returns the named OpenAPI types of the restore routes.
+// RestoreTypes returns the schemas of the restore routes.
 func RestoreTypes() []openapi.Type {
 	return []openapi.Type{
 		{
@@ -154,7 +154,7 @@ func RestoreTypes() []openapi.Type {
 	}
 }
 
-// SubscriptionTypes returns the named OpenAPI types of the subscription routes.
+// SubscriptionTypes returns the schemas of the subscription routes.
 func SubscriptionTypes() []openapi.Type {
 	const state = `SubscriptionId: int, SubscriptionName: string, Query: string, ChangeVectorForNextBatchStartingPoint: string | null, MentorNode: string | null, NodeTag: string | null,
 		PinToMentorNode: bool, Disabled: bool, LastBatchAckTime: time | null, LastClientConnectionTime: time | null, RaftCommandIndex: int,

@@ -181,7 +181,7 @@ func TestSubscriptions_AreExportedAndImported(t *testing.T) {
 	report := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file)
 	report.WantField(t, 2.0, "Items", "Subscriptions", "WrittenCount")
 	if !strings.Contains(report.Body, "starts from the beginning") || !strings.Contains(report.Body, "was disabled") {
-		t.Error(report.Body)
+		t.Errorf("import report = %s, want notes about the reset position and the disabled webhook", report.Body)
 	}
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/subscriptions/status", "")
 	got.WantField(t, "00:01:00", "Results", 0, "RetryAfter")

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Exports and imports are operations whose file is the response or the body of a request. A client
+// Exports and imports are operations that stream a file in the response or request body. A client
 // reserves an operation ID, sends the request with that ID, and polls the operation's state until
 // it is Completed.
 

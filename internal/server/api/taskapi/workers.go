@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// This file has the routes for subscription workers that poll over HTTP. Workers that keep a
+// This file contains the routes for subscription workers that poll over HTTP. Workers that keep a
 // connection open are served in worker_stream.go.
 
 // nextBatch returns the next batch of a subscription. It first acknowledges the previous batch if
-// the parameter "ack" has the ID of that batch. It waits for documents for at most the duration in
-// the parameter "wait", and responds with 204 if there are none. Without "wait", it sets the option
-// CloseWhenNoDocsLeft, which makes the poll return at once if there is nothing to deliver.
+// the parameter "ack" contains the ID of that batch. It waits for documents for at most the
+// duration in the parameter "wait", and responds with 204 if there are none. Without "wait", it
+// sets the option CloseWhenNoDocsLeft, which makes the poll return at once if there is nothing to
+// deliver.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := readWorkerOptions(r)
 	if err != nil {
@@ -91,8 +92,8 @@ func (h *handler) ackBatch(r *web.Request) error {
 	})
 }
 
-// extendBatch extends the visibility timeout of a batch: the time that the worker has to
-// acknowledge the batch before it is delivered again.
+// extendBatch extends the visibility timeout of a batch: how long the batch may stay unacknowledged
+// before it is redelivered.
 func (h *handler) extendBatch(r *web.Request) error {
 	batchID, err := batchIDParam(r)
 	if err != nil {

@@ -16,13 +16,12 @@ const workersPath = "/databases/db1/subscriptions/"
 
 // Retries is the number of failed deliveries after which a document becomes a dead letter. It is 1
 // here, so the documents a and b become dead letters at their first failure. The document c
-// succeeds, so discarding a and c counts only one. nameParam is the subscription's name "a/ %",
-// URL-encoded and in upper case.
+// succeeds, so discarding a and c counts only one.
 func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"a/ %","Query":"from Orders","Retries":1}`)
-	const nameParam = "?name=A%2F+%25"
+	const nameParam = "?name=A%2F+%25" // "a/ %", URL-encoded and in upper case
 	for _, id := range []string{"a", "b", "c"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Orders"}}`)
 	}

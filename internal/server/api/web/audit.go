@@ -30,8 +30,8 @@ const auditedBodyBytesMax = 4 << 20
 
 // AuditEntry returns an audit entry with the caller, the route and the target of r. The target
 // consists of the database in the path and the URL parameters that identify what r acts on (see
-// targetParams). Of the parameter "url" it has only the scheme and host, because the rest may be
-// secret.
+// targetParams). It includes only the scheme and host of the parameter "url", because the rest may
+// be secret.
 func (r *Request) AuditEntry() audit.Entry {
 	entry := audit.Entry{
 		Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path,
@@ -71,10 +71,9 @@ func isTaskRoute(path string) bool {
 		path == "/databases/{db}/subscriptions/drop"
 }
 
-// AuditBody adds to the target of r's audit entry the properties of text, the JSON request body,
-// that identify what the request acts on (see targetProperties). It does nothing if r is not
-// audited. A property that occurs twice is recorded twice, because handlers differ in which
-// occurrence they use.
+// AuditBody adds the identifying properties of a JSON request body (see targetProperties) to the
+// target of r's audit entry. It does nothing if r is not audited. A property that occurs twice is
+// recorded twice, because handlers differ in which occurrence they use.
 func (r *Request) AuditBody(text []byte) {
 	// The body of the routes for secrets and encryption keys is the secret itself.
 	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") {

@@ -116,15 +116,15 @@ func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	}
 }
 
-// ReadAll reads in, which is the body or a part of it, to its end. More than r.BodyBytesMax() bytes
-// are an error. ReadAll reuses the memory of buf.
-func (r *Request) ReadAll(in io.Reader, buf []byte) ([]byte, error) {
+// ReadAll reads src, which is the body or a part of it, to its end. More than r.BodyBytesMax()
+// bytes are an error. ReadAll reuses the memory of buf.
+func (r *Request) ReadAll(src io.Reader, buf []byte) ([]byte, error) {
 	data, limit := buf[:0], r.BodyBytesMax()
 	if cap(data) < bodyInitialBytes {
 		data = make([]byte, 0, bodyInitialBytes)
 	}
 	for {
-		n, err := in.Read(data[len(data):cap(data)])
+		n, err := src.Read(data[len(data):cap(data)])
 		data = data[:len(data)+n]
 		switch {
 		case int64(len(data)) > limit:
@@ -212,15 +212,14 @@ func BoolField(v jsondoc.Value, name string) (bool, error) {
 	return value, nil
 }
 
-// ArrayField returns a required array field of v. The argument elements describes the array's
-// elements for the error message, which says "expected an array of <elements>".
-func ArrayField(v jsondoc.Value, name, elements string) (jsondoc.Value, error) {
+// ArrayField returns a required array field of v. Its error says "expected an array of <elemDesc>".
+func ArrayField(v jsondoc.Value, name, elemDesc string) (jsondoc.Value, error) {
 	f, ok := v.Field(name)
 	if !ok || f.Kind() == jsondoc.Null {
-		return f, &InvalidError{What: "property " + name, Want: "an array of " + elements}
+		return f, &InvalidError{What: "property " + name, Want: "an array of " + elemDesc}
 	}
 	if f.Kind() != jsondoc.Array {
-		return f, FieldError(name, f, "an array of "+elements)
+		return f, FieldError(name, f, "an array of "+elemDesc)
 	}
 	return f, nil
 }
@@ -252,13 +251,13 @@ func Truncate(s string) string {
 	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
 }
 
-// WrapFormError returns the error for a failure to read a multipart body. The argument part
-// describes where in the body the failure occurred, for the error message.
-func WrapFormError(part string, err error) error {
+// WrapFormError returns the error for a failure to read a multipart body. partDesc describes where
+// in the body the failure occurred, for the error message.
+func WrapFormError(partDesc string, err error) error {
 	if IsError[*BodyReadError](err) {
 		return err // the connection failed; the form is not at fault
 	}
-	return InvalidForm("%s: %v", part, err)
+	return InvalidForm("%s: %v", partDesc, err)
 }
 
 // ReadRawObject returns the text of the body, which must be a JSON object or empty.
@@ -277,8 +276,8 @@ func (r *Request) ReadRawObject() (json.RawMessage, error) {
 	return json.RawMessage(doc.Text()), nil
 }
 
-// DecodeBody unmarshals the JSON body into dst. If that fails, it returns an *InvalidError that
-// quotes the beginning of the body, and in which want describes the expected body.
+// DecodeBody unmarshals the JSON body into dst. On failure, it returns an *InvalidError that quotes
+// the start of the body. want describes the expected body.
 func (r *Request) DecodeBody(dst any, want string) error {
 	text, err := r.ReadBody()
 	if err != nil {

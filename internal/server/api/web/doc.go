@@ -1,6 +1,6 @@
-// Package web has the types that the handlers of the HTTP API work with: Route, Request, Response
-// and Env. It reads parameters and bodies, authenticates callers, enforces memory budgets and idle
-// timeouts, and serves WebSockets.
+// Package web defines the types that the handlers of the HTTP API work with: Route, Request,
+// Response and Env. It reads parameters and bodies, authenticates callers, enforces memory budgets
+// and idle timeouts, and serves WebSockets.
 //
 // Start at Route and Request. A handler decodes its Request, calls the database or a service, and
 // appends the result to the Response. It returns errors without choosing their HTTP status; package

@@ -69,10 +69,10 @@ func (r *Request) encodings() (list []string, err error) {
 	return list, nil
 }
 
-// decompressBody returns a reader of the decompressed data of in. If compressed is true, the length
-// of that data is not the Content-Length.
-func (r *Request) decompressBody(in io.Reader) (body io.Reader, compressed bool, err error) {
-	body = in
+// decompressBody returns a reader that decompresses src. If compressed is true, the decompressed
+// length is not the Content-Length.
+func (r *Request) decompressBody(src io.Reader) (body io.Reader, compressed bool, err error) {
+	body = src
 	if len(r.Header["Content-Encoding"]) == 0 {
 		return body, false, nil
 	}

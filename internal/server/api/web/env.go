@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// Env holds what the handlers of one node share. Its exported fields are set before the first
+// Env holds the state shared by a node's handlers. Its exported fields are set before the first
 // request and, except for Silenced, do not change.
 type Env struct {
 	Server     *server.Server

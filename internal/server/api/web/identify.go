@@ -27,8 +27,8 @@ func (env *Env) IsUnsecured(r *http.Request) bool {
 }
 
 // Identify authenticates a request to a secured node by its bearer token, its Studio session or its
-// certificate, in that order. The argument permission is the permission that the route requires; if
-// it is access.Anyone, Identify checks no bearer token and never delays.
+// certificate, in that order. If the route's required permission is access.Anyone, Identify checks
+// no bearer token and never delays.
 //
 // Otherwise failed attempts are delayed, to slow down guessing. A session cookie is first checked
 // without a delay, so that an expired cookie does not lock out a valid certificate. If the

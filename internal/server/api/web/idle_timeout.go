@@ -141,10 +141,10 @@ type IdleTimeoutReader struct {
 	deadlineSet bool                // whether Done must clear the read deadline
 }
 
-// WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
+// WithIdleTimeout wraps src, which is the body of r or a part of it. The caller must call Done on
 // the result.
-func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
-	reader := IdleTimeoutReader{in: in}
+func (r *Request) WithIdleTimeout(src io.Reader) IdleTimeoutReader {
+	reader := IdleTimeoutReader{in: src}
 	if r.Response != nil && r.TimeoutWriter.ResponseWriter != nil {
 		reader.w, reader.timeout = r.TimeoutWriter.ResponseWriter, r.TimeoutWriter.Timeout
 	}

@@ -137,7 +137,7 @@ func appendPiece(dst []byte, weakText *weak.Pointer[LargeText], off, total int, 
 			return dst, err
 		}
 		if text.Len() != total {
-			return dst, fmt.Errorf("a document has %d bytes in a snapshot where it had %d", text.Len(), total)
+			return dst, fmt.Errorf("document reread from the same snapshot is %d bytes, expected %d", text.Len(), total)
 		}
 		*weakText = weak.Make(text)
 	}

@@ -49,7 +49,7 @@ func (r *Request) OperationID() (operation.ID, error) {
 	text := r.Params.Get("id")
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return 0, &InvalidError{What: "parameter id", Value: text, Want: "the number of an operation"}
+		return 0, &InvalidError{What: "parameter id", Value: text, Want: "an operation ID"}
 	}
 	return operation.ID(n), nil
 }

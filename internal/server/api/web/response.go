@@ -23,8 +23,7 @@ const nonBlockingWriteBytes = 16 << 10
 
 // corkBytes is the size from which Send corks the connection (see cork). From this size on,
 // net/http passes a response to the kernel in at least two writes, which corking merges. At this
-// size net/http also keeps no part of the response in its own buffer, from which that part would be
-// written only after the cork is removed.
+// size net/http also buffers no remainder that it would write only after uncorking.
 const corkBytes = 8 << 10
 
 // PooledBytesMax is the capacity of the largest buffer that is kept for reuse.

@@ -76,7 +76,7 @@ func closeSocket(conn *websocket.Conn, status websocket.StatusCode, reason strin
 func waitForDisconnect(ctx context.Context, conn *websocket.Conn) error {
 	_, _, err := conn.Read(ctx) // uses little memory: the library limits a message to 32 KiB by default
 	if err == nil {
-		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "this route only sends"}
+		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "clients must not send messages on this route"}
 	}
 	return err
 }
@@ -101,7 +101,7 @@ func CheckSocketRequest(r *Request) error {
 	return nil
 }
 
-// OriginError reports a request from a page of another origin. The field What names the refused
+// OriginError reports a request from a page of another origin. OriginError.What names the refused
 // action, as a verb phrase that Host completes, such as "sign in to".
 type OriginError struct{ What, Origin, Host string }
 
