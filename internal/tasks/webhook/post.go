@@ -36,7 +36,8 @@ type postResult struct {
 	status     int                    // HTTP status; 0 if there was no response
 	failed     []subscription.Failure // the failures that a 2xx response lists
 	retryAfter time.Duration          // the delay that the receiver requests
-	// set unless the request was accepted; has no secrets, so the subscription's status may show it
+	// err is nil if the request was accepted. It contains no secrets, so the subscription's status
+	// may show it.
 	err error
 }
 
@@ -123,9 +124,8 @@ func (s *sender) classifyResponse(msg *message, response *http.Response, body []
 	return result
 }
 
-// maskURLSecrets returns text, an error message from the receiver, with the path and the query
-// values of address masked, because they may be credentials. It truncates the result to
-// reasonBytesMax.
+// maskURLSecrets masks the URL's path and query values in an error message from the receiver,
+// because they may be credentials. It truncates the result to reasonBytesMax.
 func maskURLSecrets(text string, address *url.URL) string {
 	parts := []string{address.RawQuery, address.EscapedPath(), address.Path}
 	for _, values := range address.Query() {

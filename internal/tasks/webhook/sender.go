@@ -31,7 +31,7 @@ type sender struct {
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
 	msg, serverErrors := s.newMessage(batch, items), 0
 	for {
-		// check the ownership, because another node may have taken over during a pause
+		// Another node may have taken over the subscription during a pause.
 		if err := s.worker.Confirm(ctx); err != nil {
 			return nil, err
 		}
@@ -80,9 +80,9 @@ func (s *sender) deliverEach(
 
 // blamesDocuments reports whether a resultServerError (usually status 500) should count as a
 // failure of the documents rather than as an outage of the receiver. That requires a subscription
-// with a retry limit, and a message that has got that result serverErrorsMax times. A message is
-// blamed at once if one of its documents is being delivered for a second or later time (Item.Try >
-// 1), so that this document does not delay the others again.
+// with a retry limit, and a message that has received that result serverErrorsMax times. A message
+// is blamed at once if one of its documents is being redelivered (Item.Try > 1), so that this
+// document does not delay the others again.
 //
 // The only way to distinguish a bad document from a broken receiver is to send another document.
 // The backoff limits the damage of a wrong guess: only an accepted request resets it, so a receiver

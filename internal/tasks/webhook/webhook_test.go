@@ -245,7 +245,7 @@ func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 	}
 }
 
-// The first three requests have the document a: one that gets status 503, its repetition a second
+// The first three requests contain document "a": one that gets status 503, its retry a second
 // later, and a redelivery in another batch. They share a message ID, and the request with b has
 // another. Each request is signed with both secrets and with its own timestamp.
 func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
@@ -265,7 +265,7 @@ func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
 	}
 	const want = `{"type":"rookery.documents","timestamp":"2000-01-01T00:00:00.0000000Z","data":{"Subscription":"\"orders\"","Database":"Shop","Items":[{"Item":{"Name":"a"},"Try":1}],"Includes":{"c/1":{}}}}`
 	if fx.bodies[0] != want || fx.bodies[1] != want {
-		t.Errorf("request bodies = %q, want the first two to equal the test's constant want", fx.bodies)
+		t.Errorf("request bodies = %q, want the first two to equal %q", fx.bodies, want)
 	}
 }
 
