@@ -14,7 +14,7 @@ import (
 //go:embed debian
 var maintainerScripts embed.FS
 
-// environmentFilePath is where the package installs environmentFile, which has the server's
+// environmentFilePath is where the package installs environmentFile, which contains the server's
 // settings.
 const environmentFilePath = "etc/rookery/rookery.env"
 

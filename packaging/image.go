@@ -31,7 +31,7 @@ var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][
 func imageArchive(b build) (file, error) {
 	nameParts := imageName.FindStringSubmatch(b.image)
 	if nameParts == nil {
-		return file{}, fmt.Errorf("%q cannot name an image: write IMAGE=name:tag, with the name in lower case", b.image)
+		return file{}, fmt.Errorf("invalid image name %q: use IMAGE=name:tag, with the name in lower case", b.image)
 	}
 	layerTar, err := b.rootFileSystem()
 	if err != nil {

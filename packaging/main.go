@@ -97,7 +97,7 @@ func (b *build) inspect() (err error) {
 	}
 	version, err := runCommand(b.sourceDir, b.hostBinary, "--version")
 	if b.version = strings.TrimSpace(string(version)); err == nil && !versionPattern.MatchString(b.version) {
-		err = fmt.Errorf("the version %q cannot name a package: use letters, digits, and . + -", b.version)
+		err = fmt.Errorf("invalid package version %q: use only letters, digits, and . + -", b.version)
 	}
 	return err
 }
