@@ -104,7 +104,7 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		header.Set("Allow", "GET, HEAD")
-		http.Error(w, "the Studio is only read", http.StatusMethodNotAllowed)
+		http.Error(w, "the method must be GET or HEAD", http.StatusMethodNotAllowed)
 		return
 	}
 	name, found := strings.CutPrefix(r.URL.Path, Path)

@@ -2,17 +2,17 @@ import { lezer } from "@lezer/generator/rollup";
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import { defineConfig } from "vite";
 
-// Addresses are relative, so that the Studio works behind a proxy that serves it below another path.
+// URLs are relative, so that the Studio works behind a proxy that serves it under another path.
 export default defineConfig({
   base: "./",
   plugins: [lezer(), svelte()],
-  // What the icons of Lucide import to draw themselves; nothing else imports it by this name.
+  // Replace the component that renders Lucide's icons. Nothing else uses this import path.
   resolve: { alias: [{ find: /^\.\.\/Icon\.svelte$/, replacement: "/src/components/Icon.svelte" }] },
   build: {
     outDir: "../dist",
     emptyOutDir: true,
     target: "es2022",
-    license: { fileName: "licenses.md" }, // of the libraries in the bundle, whose comments are removed; packages pass them on
+    license: { fileName: "licenses.md" }, // shipped in packages; bundling strips license comments
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0, // the security policy allows no data: scripts or styles
     reportCompressedSize: false,

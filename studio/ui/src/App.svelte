@@ -44,7 +44,7 @@
   import { findView, type View } from "./views";
   import { watchAttention } from "./views/tasks/attention.svelte";
 
-  // searchMode is what the command palette searches, or "" while the palette is closed.
+  // searchMode is the scope of the command palette's search, or "" while the palette is closed.
   let searchMode = $state<"" | "everything" | "databases">("");
   let showShortcuts = $state(false); // the shortcuts dialog is open
   let showAccount = $state(false); // the account dialog is open
@@ -90,9 +90,9 @@
         if (requested !== view) return; // the user has opened another view during the load
         const isNavigation = loadedView !== undefined;
         loadedView = { view: requested, Component: module.default };
-        // If the link that the user followed was removed from the page along with the old view, the
-        // keyboard focus falls back to the body. Move it to the new view instead, so that Tab does
-        // not start at the top of the page.
+        // If the clicked link was removed along with the old view, the keyboard focus falls back to
+        // the body. Move it to the new view instead, so that Tab does not start at the top of the
+        // page.
         if (isNavigation) void tick().then(() => document.activeElement === document.body && main.focus({ preventScroll: true }));
       },
       (e) => (failure = e),

@@ -14,8 +14,8 @@
   const DATE_LINE = "\n{YYYY}-{MM}-{DD}";
   // tickFormat returns one row of TICK_FORMATS. After the step and the usual format, uPlot expects
   // the formats for the first tick of a new year, month, day, hour, minute and second; null means
-  // none. The parameters year and date fill the first and third of these. The final 1 makes uPlot
-  // append such a format to the usual one, instead of replacing it.
+  // none. `year` and `date` fill the first and third of these. The final 1 makes uPlot append such
+  // a format to the usual one, instead of replacing it.
   const tickFormat = (minStepSeconds: number, format: string, year: string | null, date: string | null) => [
     minStepSeconds,
     format,
@@ -131,7 +131,7 @@
   // Colors are painted on a canvas, not applied by CSS, so a change of the theme or the lines
   // recreates the plot.
   //
-  // A parent may take the prop lines from an object that it rebuilds with each update, as Charts
+  // A parent may take the `lines` prop from an object that it rebuilds with each update, as Charts
   // does. An effect that read the prop would then run every time. stableLines changes only if the
   // array itself is a different one.
   const stableLines = $derived(lines);

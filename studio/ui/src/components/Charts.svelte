@@ -6,7 +6,7 @@
     title: string;
     link?: string; // URL of the view with more details
     lines: Line[]; // pass the same array each time; a new array recreates the chart
-    values: (number | null)[][]; // for each line, one value per entry of the prop times
+    values: (number | null)[][]; // for each line, one value per entry of the `times` prop
     axis: (v: number) => string; // formats the labels of the y-axis
     binary?: boolean; // the values are bytes, so ticks are at powers of two
   }

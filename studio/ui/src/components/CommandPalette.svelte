@@ -28,7 +28,7 @@
   let subscriptions = $state.raw<string[]>([]); // subscription names
 
   // allCandidates holds everything that is searched in the browser; documents are searched on the
-  // server. Of the views, it has those in the menu, the other server-level ones, and the manual.
+  // server. It includes the views in the menu, the other server-level views, and the manual.
   const allCandidates = $derived<SearchResult[]>([
     ...views
       .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, currentRoute.database))

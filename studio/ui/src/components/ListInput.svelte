@@ -1,5 +1,5 @@
 <!--
-  A text input for a list. Items are separated by commas, or by line breaks if lines is set. The
+  A text input for a list. Items are separated by commas, or by line breaks if `lines` is set. The
   typed text is preserved until the list is changed from outside.
 -->
 <script lang="ts">

@@ -1,7 +1,7 @@
 <!-- Pagination controls for a list. They are hidden while the list fits on one page. -->
 <script lang="ts" module>
-  // clampPageStart returns the first index of the page that contains row start, or of the last page
-  // if the list has become shorter.
+  // clampPageStart returns the first index of the page that contains row `start`, or of the last
+  // page if the list has become shorter.
   export const clampPageStart = (start: number, size: number, total: number) =>
     Math.max(0, Math.floor(Math.min(start || 0, total - 1) / size)) * size;
 </script>

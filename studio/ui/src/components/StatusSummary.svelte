@@ -3,7 +3,7 @@
   import Check from "@lucide/svelte/icons/circle-check";
   import Warning from "@lucide/svelte/icons/triangle-alert";
 
-  // The status is a success if good is set, or else a failure if bad is set, or else a warning.
+  // The status is a success if `good` is set, or else a failure if `bad` is set, or else a warning.
   let { good, bad = false, title, text }: { good: boolean; bad?: boolean; title: string; text: string } = $props();
 </script>
 

@@ -1,4 +1,4 @@
-<!-- Tab links to related views. The prop tabs maps view paths to titles. -->
+<!-- Tab links to related views. The `tabs` prop maps view paths to titles. -->
 <script lang="ts">
   import { link, currentRoute } from "../lib/router.svelte";
 

@@ -60,7 +60,7 @@
       state: EditorState.create({
         doc: value,
         extensions: [
-          // Without the prop submit, run returns false, and the key keeps its default action.
+          // Without the `submit` prop, run returns false, and the key keeps its default action.
           keymap.of([{ key: "Mod-Enter", run: () => (submit?.(), submit !== undefined) }]),
           lineNumbers(),
           foldGutter(),

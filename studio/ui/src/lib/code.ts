@@ -52,7 +52,7 @@ store.initialize();`;
 // goStore returns Go code that opens a document store, for use in a function that has a ctx and
 // returns an error.
 export function goStore(target: ConnectionTarget): string {
-  const tls = isSecured(target) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's authority" : "";
+  const tls = isSecured(target) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's CA certificate" : "";
   return `// import "github.com/rookerydb/rookery/client"
 store, err := client.Open(ctx, client.Config{
 \tURLs:     []string{${stringLiteral(target.url)}},

@@ -71,7 +71,8 @@ export const rawObject = (entries: Iterable<[string, string]>): string =>
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
 // formatJson pretty-prints text with two spaces per level. indent is the indentation of the line on
-// which text starts. An array of scalars stays on one line if that takes at most width characters.
+// which text starts. An array of scalars stays on one line if that takes at most `width`
+// characters.
 export function formatJson(text: string, indent = "", width = LINE_WIDTH): string {
   text = text.trim();
   if (!isNested(text)) return text;

@@ -44,7 +44,7 @@ function notify(notice: NoticeContent) {
 export const showToast = (text: string) => void show({ kind: "done", text });
 
 export const notifySuccess = (text: string, link?: Notice["link"]) => notify({ kind: "done", text, link });
-// notifyError reports e, after context and a colon if context is not empty.
+// notifyError reports e, prefixed with `context` and a colon unless `context` is empty.
 export const notifyError = (e: unknown, context = "") =>
   notify({ kind: e instanceof CanceledError ? "done" : "problem", text: (context && context + ": ") + errorMessage(e) });
 
@@ -91,8 +91,8 @@ export const isRunning = (o: Operation) => o.State.Status === "InProgress";
 
 // pollOperations reloads operations.list, resolves the waiters of the operations that have ended,
 // and schedules the next poll. It loads the operations of the server (the database ""), of the
-// watched database, and of every database that has a waiter. It skips those that the user may not
-// read, and databases that are being restored.
+// watched database, and of every database that has a waiter. It skips any that the user may not
+// read, and databases being restored.
 async function pollOperations() {
   clearTimeout(timer);
   const fetchOperations = async (db: string): Promise<Operation[]> => {

@@ -8,7 +8,7 @@ import { isAborted } from "./api";
 const PAGE_SIZE = 64; // rows per page
 const CACHED_PAGES_MAX = 32; // pages farthest from the visible range are evicted first
 
-// PageLoader returns size rows from index start on, and the total number of rows.
+// PageLoader returns `size` rows beginning at index `start`, and the total number of rows.
 export type PageLoader<Row> = (start: number, size: number, signal: AbortSignal) => Promise<{ rows: Row[]; total: number }>;
 
 export class PagedRows<Row> {

@@ -17,9 +17,9 @@ export class Polled<T> {
   #controller: AbortController | undefined;
   #destroyed = false;
 
-  // The function query returns the URL query parameters. If reactive state that it reads changes, a
-  // new request is sent at once. interval is the pause between requests in milliseconds, or a
-  // function that computes the pause from the last response.
+  // `query` returns the URL query parameters. If reactive state that it reads changes, a new
+  // request is sent at once. interval is the pause between requests in milliseconds, or a function
+  // that computes the pause from the last response.
   constructor(path: string, query: () => Query = () => ({}), interval: number | ((last: T | null) => number) = POLL_MS) {
     [this.#path, this.#query, this.#interval] = [path, query, interval];
     $effect(() => {
@@ -38,7 +38,7 @@ export class Polled<T> {
   }
 
   // refresh sends a request now, in place of any pending one, and then continues polling. It
-  // records an error in failure instead of throwing it.
+  // records an error in this.failure instead of throwing it.
   refresh = async () => {
     if (this.#destroyed) return;
     this.#stop();

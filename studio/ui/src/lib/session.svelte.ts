@@ -80,8 +80,8 @@ export const identify = () => (pendingIdentify ??= fetchIdentity().finally(() =>
 
 async function fetchIdentity() {
   try {
-    // This request cannot use the function send of api.ts, because send waits for a sign-in, which
-    // only this request can detect, and calls identify after a rejection.
+    // This request cannot use send() from api.ts: send() waits for a sign-in, which only this
+    // request can detect. It also calls identify() after a rejection.
     const response = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
     const body = await response.json().catch(() => null);
     if (response.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.authError = body.Message;

@@ -39,7 +39,7 @@ export class Tail<Row> {
     }
   }
 
-  // refresh displays all retained rows that match, including those that were held back.
+  // refresh displays all retained rows that match, including any held back.
   refresh() {
     this.rows = this.#all.filter(this.#matches).reverse();
     this.pendingCount = 0;

@@ -25,7 +25,7 @@ export class Timeline {
   #dataRange: () => readonly [number, number] | undefined;
 
   // length is the duration of the visible range in milliseconds, one minute by default. It comes
-  // from the URL parameter "span", whereas the property span below is the range itself.
+  // from the URL parameter "span", whereas this.span is the range itself.
   length = $derived(Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, Number(currentRoute.query.span) * 1000 || 60_000)));
   #pausedAt = $derived(Number(currentRoute.query.at) || 0); // 0 while following the clock
   paused = $derived(this.#pausedAt > 0);

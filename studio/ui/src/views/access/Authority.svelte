@@ -16,11 +16,11 @@
   import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Status {
-    // A rotation creates a new Signing authority. The old one is Trusted as long as some nodes
-    // still have its certificates, and then Retired. Certificate is DER, encoded in Base64.
+    // A rotation creates a new Signing CA. The old one is Trusted as long as some nodes still have
+    // its certificates, and then Retired. Certificate is DER, encoded in Base64.
     Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[];
-    // Authority is the ID of the authority that issued the node's certificate. Current is true if
-    // that is the Signing one.
+    // Authority is the ID of the CA that issued the node's certificate. Current is true if that is
+    // the Signing one.
     Nodes: { NodeTag: string; Authority: string; NotAfter: string | null; Current: boolean }[];
   }
 
@@ -32,7 +32,7 @@
   const status = new Polled<Status>("admin/certificates/authority");
 
   let rotating = $state(false); // the dialog that confirms a rotation is open
-  let immediately = $state(false); // the rotation stops trusting the old authority at once
+  let immediately = $state(false); // the rotation stops trusting the old CA at once
 
   const formatNodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${joinWithAnd(list.map((n) => n.NodeTag))}`;
 

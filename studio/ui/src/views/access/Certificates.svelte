@@ -1,5 +1,5 @@
 <!--
-  The client certificates. Those that have expired or expire soon come first.
+  The client certificates, with expired and soon-to-expire certificates first.
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";

@@ -24,8 +24,8 @@
   );
 
   // A grant may name databases that don't exist, or spell their names in a different case. The list
-  // therefore has the server's databases and the grant's, each once. If the spellings differ, it
-  // uses the grant's, which is the key in grant.Permissions.
+  // therefore contains the server's databases and the grant's, each once. If the spellings differ,
+  // it uses the grant's, which is the key in grant.Permissions.
   const databaseNames = $derived.by(() => {
     const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(initialGrant.Permissions)];
     return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];

@@ -9,8 +9,8 @@
   import GrantFields from "./GrantFields.svelte";
   import SecretDialog from "./SecretDialog.svelte";
 
-  // replacing is the key whose account and permissions the new key starts with. accounts holds the
-  // names to suggest for the account.
+  // `replacing` is the old key, which supplies the initial account and permissions. accounts holds
+  // the names to suggest for the account.
   let { replacing, accounts, close }: { replacing?: ApiKey; accounts: string[]; close: () => void } = $props();
 
   // A validDays of 0 means no expiration, which is the default if the replaced key has none.

@@ -1,4 +1,4 @@
-<!-- A dialog that registers a certificate issued by another authority. -->
+<!-- A dialog that registers a certificate issued by another CA. -->
 <script lang="ts">
   import { put } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
@@ -21,7 +21,7 @@
     name ||= selected?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
   }
 
-  // readBase64 returns the content of a file in Base64. Of a PEM file it returns only the
+  // readBase64 returns the content of a file in Base64. For a PEM file, it returns only the
   // certificates, so a private key in it never leaves the browser. A binary file (DER or PFX) is
   // returned whole.
   async function readBase64(file: File) {

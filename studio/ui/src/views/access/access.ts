@@ -68,9 +68,9 @@ export function findReplaced(list: Certificate[]): Set<Certificate> {
   return new Set(list.filter((c) => c.NotBefore < (newest.get(c.Name) ?? "")));
 }
 
-// summarizeExpirations returns the props of a StatusSummary that says which credentials have
-// expired or will expire soon. It ignores credentials that have a successor: replaced certificates,
-// and the keys of a "covered" account, which has a key that does not expire soon.
+// summarizeExpirations returns the props of a StatusSummary about expired and soon-to-expire
+// credentials. It ignores credentials that have a successor: replaced certificates, and the keys of
+// a "covered" account, which has a key that does not expire soon.
 export function summarizeExpirations(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
   const replaced = findReplaced(certificates);
   const coveredAccounts = new Set(keys.filter((k) => !expiresSoon(k.NotAfter)).map((k) => k.Account));

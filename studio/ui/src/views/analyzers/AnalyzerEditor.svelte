@@ -14,7 +14,7 @@
   import { isJsonDefinition, mayChange, analyzersPath, sameName, type Analyzer } from "./analyzers";
   import DeleteAnalyzer from "./DeleteAnalyzer.svelte";
 
-  // analyzer is undefined for a new analyzer. all holds every analyzer that the database can use.
+  // analyzer is undefined for a new analyzer. `all` holds every analyzer that the database can use.
   let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
 
   // The props are read only once, because the parent recreates this component for another analyzer.

@@ -53,8 +53,8 @@
   const summary = $derived(status && summarizeBackups(database, status));
 
   const metrics = $derived.by((): KeyMetric[] => {
-    // unprotectedMs is the age of the oldest write that may be in no backup. A write is protected
-    // once any target has it, so the most up-to-date target counts.
+    // unprotectedMs is the age of the oldest write that may not be backed up yet. A write is
+    // protected once any target has it, so the most up-to-date target counts.
     const [unprotectedMs] = schedules
       .flatMap((schedule) => schedule.Targets.flatMap((t) => unprotectedDuration(schedule, t, now) ?? []))
       .sort((a, b) => a - b);
@@ -92,8 +92,8 @@
     await polled.refresh();
   }
 
-  // actionRunner returns the prop run for the cards of a schedule. That function starts an action,
-  // and reports a failure to start it as a notification.
+  // actionRunner returns the `run` prop for the cards of a schedule. That function starts an
+  // action, and reports a failure to start it as a notification.
   const actionRunner = (schedule: Schedule) => (action: BackupAction) =>
     startAndNotify(schedule, action).catch((e) => notifyError(e, `Couldn't start the ${ACTION_TITLES[action].toLowerCase()}`));
 

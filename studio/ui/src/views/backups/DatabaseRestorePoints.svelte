@@ -88,8 +88,8 @@
   }
 
   // annotateBackups marks backups as proven or damaged. A chain is a full backup with its
-  // incremental backups. A restore drill restores the chain that is the newest when the drill
-  // starts, so a successful drill proves the last full backup before it.
+  // incremental backups. A restore drill restores the newest chain as of its start, so a successful
+  // drill proves the last full backup before it.
   //
   // A backup is damaged if the last verification names one of its files. All file names of a backup
   // start with its timestamp, which is the part of b.file before the first dot.

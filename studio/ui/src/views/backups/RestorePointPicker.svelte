@@ -50,8 +50,8 @@
   let restoring = $state.raw<{ lane: Lane; choice: ResolvedPoint } | null>(null);
 
   const lane = $derived(lanes.find((l) => l.key === laneKey) ?? lanes[0]);
-  // choice is what a restore to `point` would produce, or a string that explains why it is
-  // impossible.
+  // choice is the restore point that `point` resolves to, or a message saying why it cannot be
+  // restored.
   const choice = $derived(lane ? resolvePoint(lane, point) : "");
   // cursor is the time that the chart marks, or undefined if the point has no known time.
   const cursor = $derived(point.at ?? (typeof choice === "string" ? undefined : choice.at));
@@ -62,7 +62,7 @@
   // earliestTime is the time of the first backup, but at least ten seconds before latestTime.
   const earliestTime = $derived(Math.min(latestTime - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
   const to = $derived(Math.min(latestTime, Math.max(visibleEnd, earliestTime + zoom)));
-  // from and to are the visible range. It can start up to 2% of the whole period before
+  // `from` and `to` bound the visible range. It can start up to 2% of the whole period before
   // earliestTime, to leave a margin before the first backup.
   const from = $derived(Math.max(earliestTime - (latestTime - earliestTime) / 50, to - zoom));
 

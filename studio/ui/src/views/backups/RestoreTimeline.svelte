@@ -17,7 +17,7 @@
   }: {
     lanes: Lane[];
     selected: Lane;
-    from: number; // from and to are the visible range
+    from: number; // `from` and `to` bound the visible range
     to: number;
     cursor: number | undefined; // the time to mark in the selected lane
     onSelect: (lane: Lane, point: Point) => void; // the point {} means the latest restore point

@@ -1,6 +1,6 @@
 <!--
-  The progress of what a backup schedule is running, with a Cancel button. That can be a full or
-  incremental backup, a restore drill or a verification.
+  The progress of a schedule's running operation, with a Cancel button. The operation can be a full
+  or incremental backup, a restore drill or a verification.
 -->
 <script lang="ts">
   import { databasePath, post } from "../../lib/api";
@@ -10,7 +10,7 @@
   import { ACTION_TITLES, type Running } from "./backups";
   import { formatLongDuration, parseTime } from "./times";
 
-  // name is the name of the schedule, and now is the server's time in Unix milliseconds.
+  // name is the name of the schedule, and `now` is the server's time in Unix milliseconds.
   let { database, name, running, now }: { database: string; name: string; running: Running; now: number } = $props();
 
   let cancelingId = $state(0); // the ID of the operation that is being canceled

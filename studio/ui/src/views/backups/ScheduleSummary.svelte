@@ -18,8 +18,8 @@
   import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
   import { formatLongDuration, formatLocal, parseTime, formatSince } from "./times";
 
-  // The prop now is the current time in Unix milliseconds. onChange is called after the schedule
-  // was enabled, disabled or deleted.
+  // `now` is the current time in Unix milliseconds. onChange is called after the schedule was
+  // enabled, disabled or deleted.
   let { database, schedule, now, onChange }: { database: string; schedule: Schedule; now: number; onChange: () => Promise<void> } =
     $props();
 

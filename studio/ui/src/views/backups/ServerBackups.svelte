@@ -1,7 +1,7 @@
 <!--
   Shows which databases have a proven backup, that is, one that a restore drill has restored and
-  checked. It also lists the server-wide backup schedules, which apply to all databases except those
-  that they exclude.
+  checked. It also lists the server-wide backup schedules, which apply to every database not
+  explicitly excluded.
 -->
 <script lang="ts">
   import Plus from "@lucide/svelte/icons/plus";

@@ -9,7 +9,7 @@
   import { lastBackupTime, unprotectedDuration, type Schedule, type Target, type BackupAction } from "./backups";
   import { formatLongDuration, formatLocal, parseTime, formatSince } from "./times";
 
-  // The prop now is the current time in Unix milliseconds.
+  // `now` is the current time in Unix milliseconds.
   let { schedule, now, run }: { schedule: Schedule; now: number; run: (action: BackupAction) => void } = $props();
 
   // A continuous backup ships the log of transactions to its targets as they commit. A target

@@ -102,8 +102,8 @@ export function unprotectedDuration(s: Schedule, t: Target, now: number): number
   return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latestTime([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
 }
 
-// WARNINGS has the title for each Kind in Status.Warnings. bad is true for a kind that is shown as
-// an error rather than as a warning.
+// WARNINGS maps each Kind in Status.Warnings to its title. `bad` is true for a kind that is shown
+// as an error rather than as a warning.
 const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   NoSchedule: { title: "No backups are scheduled", bad: false },
   NotProven: { title: "No recent backup is proven by a restore drill", bad: false },

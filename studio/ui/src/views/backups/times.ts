@@ -34,8 +34,8 @@ export function parseTimeInput(text: string): number {
   return parseTime(`${date}T${minute}${second}${zone}`);
 }
 
-// formatLongDuration formats a duration that may last weeks. It rounds down to whole seconds, from
-// 10 minutes on to whole minutes, and from two days on to whole days.
+// formatLongDuration formats a duration that may last weeks. It rounds down to whole seconds, to
+// whole minutes for 10 minutes or more, and to whole days for two days or more.
 export function formatLongDuration(ms: number): string {
   if (ms < MINUTE) return `${Math.max(0, Math.floor(ms / SECOND))} s`;
   return ms < 2 * DAY ? formatDuration(ms < HOUR / 6 ? ms : ms - (ms % MINUTE)) : pluralize(Math.floor(ms / DAY), "day");
@@ -66,7 +66,7 @@ const dayFormat = new Intl.DateTimeFormat("en-US", { month: "short", day: "numer
 export const roundStep = (ms: number) => [...SUB_DAY_STEPS, ...DAY_STEPS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
 
 // axisTicks returns the ticks of a time axis that runs between the times `from` and `to`. The ticks
-// are at round local times, and divide the axis into at most count steps. A label is the time of
+// are at round local times, and divide the axis into at most `count` steps. A label is the time of
 // day, or the date if the tick is at midnight or the steps are whole days.
 export function axisTicks(from: number, to: number, count: number): { at: number; label: string }[] {
   const step = roundStep((to - from) / count);

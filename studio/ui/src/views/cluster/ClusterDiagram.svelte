@@ -28,7 +28,7 @@
   const cardWidth = $derived(narrow ? 52 : 172);
   const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
 
-  // positions has the center of each node's card, by node tag. Two nodes are placed side by side,
+  // positions holds the center of each node's card, by node tag. Two nodes are placed side by side,
   // and more nodes on an ellipse around the center.
   const positions = $derived.by(() => {
     const n = nodes.length;
@@ -101,7 +101,7 @@
     nodes.flatMap((a, i) =>
       nodes.slice(i + 1).map((b, j) => {
         // A line between nodes that are not neighbors on the ellipse crosses other lines. Its label
-        // is placed off the middle, where it would overlap their labels.
+        // is placed off center, so that it does not overlap their labels.
         const crosses = j > 0 && j < nodes.length - 2;
         return {
           key: `${a.Tag}-${b.Tag}`,

@@ -1,5 +1,5 @@
 <!--
-  A node's tag, its short name such as "A", in a square. If nodes contains the node, the square is
+  A node's tag, its short name such as "A", in a square. If `nodes` contains the node, the square is
   colored by the node's state.
 -->
 <script lang="ts">

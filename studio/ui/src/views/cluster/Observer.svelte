@@ -20,7 +20,7 @@
     ObserverLog: { Date: string; Action: string; Database: string | null; Node: string | null; Reason: string; Message: string }[];
   }
 
-  // ACTIONS has the label and the color for each Action in the observer's log. Away and Back mean
+  // ACTIONS holds the label and the color for each Action in the observer's log. Away and Back mean
   // that the leader lost or regained contact with a node. Rotate moves the member that clients
   // prefer to the end of the list. Rehab takes a failed or lagging replica out of the members until
   // it has caught up.

@@ -33,7 +33,7 @@ export interface Node {
   AwaySince: string | null; // when the leader declared the node out of contact
   Draining: boolean; // the node is giving up its work, so that it can be stopped
   LastHeard: string | null; // when the node's last report arrived
-  Error: string | null; // why a node that does not respond cannot be reached, if that is known
+  Error: string | null; // why an unresponsive node cannot be reached, if known
   Version: string;
   Unreached: string[]; // the nodes that this node cannot connect to
   Problems: { Kind: string; Database?: string; Text: string }[];
@@ -79,7 +79,7 @@ export interface Database {
   Links: Link[];
 }
 
-// TABS has the titles of the cluster's tabs, by view name.
+// TABS holds the titles of the cluster's tabs, by view name.
 export const TABS = { cluster: "Nodes", observer: "Observer", events: "Events" };
 
 export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
@@ -139,8 +139,8 @@ export function lagText(l: Link): string {
   return `${formatCount(l.Pending)} pending, ${formatBytes(l.PendingBytes)}${l.LagInMs ? `, ${formatDuration(l.LagInMs)} behind` : ""}`;
 }
 
-// HealthSummary holds the props of a StatusSummary. It is shown as a success if good is set, as an
-// error if bad is set, and as a warning otherwise.
+// HealthSummary holds the props of a StatusSummary. It is shown as a success if `good` is set, as
+// an error if `bad` is set, and as a warning otherwise.
 export interface HealthSummary {
   good: boolean;
   bad?: boolean;

@@ -3,7 +3,7 @@
 import { pluralize } from "../../lib/format";
 import { joinWithAnd, toSentence, type CatchingUp, type Database, type Status, type HealthSummary } from "./cluster";
 
-// STATUS_TEXTS has a sentence for each value of CatchingUp.Status.
+// STATUS_TEXTS maps each value of CatchingUp.Status to a sentence.
 const STATUS_TEXTS: Record<string, string> = {
   NotResponding: "The node does not respond.",
   Faulted: "The database has failed there.",

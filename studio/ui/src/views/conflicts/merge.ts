@@ -9,7 +9,7 @@ export interface Merged {
 
 const isObject = (value: string) => value[0] === "{";
 
-// merge combines versions of a document, given as JSON text, newest first. The result has the
+// merge combines versions of a document, given as JSON text, newest first. The result contains the
 // fields of all versions, and the newest value wins where they differ. Objects are merged field by
 // field, but an array is taken as a whole.
 export function merge(versions: string[]): Merged {

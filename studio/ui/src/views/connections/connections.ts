@@ -38,8 +38,7 @@ const KAFKA_OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
 const SECRETS_HELP = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
 
 // sqlSystem returns the form for an SQL database. FactoryName identifies the kind of database in
-// new connection strings, and factories matches the factory names that identify it in existing
-// ones.
+// new connection strings, and `factories` matches its factory names in existing ones.
 const sqlSystem = (title: string, FactoryName: string, factories: RegExp, hint: string): TargetSystem => ({
   title,
   defaults: { Type: "Sql", FactoryName },

@@ -40,7 +40,7 @@
   // counts as the complete set of definitions. With individual files, the definitions that have no
   // file are neither listed nor deleted.
   let isFolder = $state(false);
-  let folder = $state(""); // for individual files: the one of FOLDERS that they belong in
+  let folder = $state(""); // for individual files: their folder, one of FOLDERS
   let prune = $state(false); // delete the definitions that have no file in the folder
   let confirming = $state(false);
   let folderInput: HTMLInputElement;

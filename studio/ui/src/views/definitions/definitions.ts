@@ -22,7 +22,7 @@ export interface Change {
 }
 
 // ACTIONS lists what the server can do about a difference, in the order in which the view shows
-// them. tone is the color of the tag, and applies is true if the action changes the database.
+// them. tone is the color of the tag, and `applies` is true if the action changes the database.
 // Refused means that the definition cannot be applied, and so nothing at all is. Locked means that
 // the definition stays unchanged, while the others are applied. Keep means that the definition has
 // no file and stays, because prune is off.
@@ -53,8 +53,8 @@ export async function exportDefinitions(): Promise<DefinitionFile[]> {
     .map((d) => ({ path: JSON.parse(d.get("File")!), text: formatJson(normalizeEscapes(d.get("Definition")!), "", 0) + "\n" }));
 }
 
-// guessFolder returns the folder in which an export of the database has a file with this name, or
-// "" if it has no such file.
+// guessFolder returns the folder containing the named file in an export of the database, or "" if
+// there is no such file.
 export async function guessFolder(name: string): Promise<string> {
   const match = (await exportDefinitions()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
   return match?.path.split("/")[0] ?? "";
@@ -86,7 +86,7 @@ export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
 
 // applyDefinitions applies the files to the database or, with dryRun, only lists the changes. With
 // prune, definitions that have no file are deleted. If plan is the Plan that a dry run returned,
-// the server refuses to make changes that differ from those of the dry run. The files are sent as
+// the server refuses the request unless the changes still match that dry run. The files are sent as
 // raw text.
 export function applyDefinitions(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
   const list = files.map(({ path, text }) => rawObject(Object.entries({ File: JSON.stringify(path), Definition: text })));

@@ -1,7 +1,7 @@
 <!--
   The editor for an existing document, with the side panel next to it. Instead of the editor, it
-  shows a revision if the URL has the revision's change vector, or a comparison if the document was
-  changed elsewhere.
+  shows a revision if the URL contains the revision's change vector, or a comparison if the document
+  was changed elsewhere.
 -->
 <script lang="ts">
   import Editor from "../../components/Editor.svelte";

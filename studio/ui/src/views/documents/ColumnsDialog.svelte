@@ -22,7 +22,7 @@
     close: () => void;
   } = $props();
 
-  // All columns that the dialog lists, in order. Those that the table shows come first.
+  // All columns that the dialog lists, in order. The visible columns come first.
   //
   // svelte-ignore state_referenced_locally (only the initial value is needed)
   let choices = $state([

@@ -45,7 +45,7 @@
 
   // The columns that the user has chosen, or null for the default columns.
   let customColumns = $state.raw(loadPreference<Column[] | null>(preferenceKey, null));
-  let available = $state.raw<string[]>([]); // the field paths that the documents have
+  let available = $state.raw<string[]>([]); // the field paths found in the documents
   let firstRow = $state.raw<Row>(); // a sample that shows which fields are numbers or nested
 
   const filter = $derived(currentRoute.query.filter ?? "");
@@ -57,7 +57,7 @@
   // search runs the query for the filter and the sort order. It is null if there is neither.
   const search = $derived(conditions.length > 0 || order ? new Search(db, collection, buildQuery(collection, conditions, order)) : null);
 
-  // baseColumns are the chosen or default columns. `columns` also has the fields that are used for
+  // baseColumns are the chosen or default columns. `columns` also includes the fields used for
   // filtering or sorting, unless they are inside arrays. It inserts them after the first column.
   const baseColumns = $derived(customColumns ?? defaultColumns(collection, available, firstRow));
   const columns = $derived.by(() => {

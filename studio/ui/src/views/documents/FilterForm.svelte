@@ -37,7 +37,7 @@
   // The field paths to suggest. Fields that hold only objects are omitted from the schema's list.
   const paths = $derived([...new Set([...fields.filter((f) => !hasOnlyType(f, "object")).map((f) => f.Path), ...available])]);
   // The metadata columns to suggest, as pairs of key and title. A column is omitted if a field has
-  // its title as its name, and Collection is offered only in the table of all documents.
+  // the same name as its title, and Collection is offered only in the table of all documents.
   const metadataColumns = $derived(
     [...METADATA_COLUMNS].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)),
   );

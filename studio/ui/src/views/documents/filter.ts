@@ -41,8 +41,7 @@ export interface Order {
   descending: boolean;
 }
 
-// METADATA_COLUMNS has the titles of the columns that are not fields but support filtering and
-// sorting.
+// METADATA_COLUMNS holds the titles of the built-in columns that support filtering and sorting.
 export const METADATA_COLUMNS = new Map([
   ["@id", "ID"],
   ["@collection", "Collection"],

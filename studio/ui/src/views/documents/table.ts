@@ -21,12 +21,12 @@ export interface Row {
 export interface Page {
   rows: Row[];
   total: number;
-  available: string[]; // the paths of the top-level fields that these documents have
+  available: string[]; // the paths of the top-level fields in these documents
 }
 
 // loadPreview loads a page of the documents in collection, most recently written first. An empty
-// collection name means all documents. column lists the paths of the values to return; if the list
-// is empty, the rows have all top-level fields.
+// collection name means all documents. `column` lists the paths of the values to return; if the
+// list is empty, the rows have all top-level fields.
 export async function loadPreview(
   db: string,
   collection: string,

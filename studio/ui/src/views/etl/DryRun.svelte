@@ -30,9 +30,10 @@
   let ids = $state<string[]>([]);
   let deleted = $state(false); // run the script as if the documents had been deleted
 
-  // testedDefinition has only the selected transform, and enables it, so that an error in another
-  // transform does not matter. Its JSON is compared with that of the last run to detect an outdated
-  // result. Name and TaskId are blank, so that renaming or saving the task is not such a change.
+  // testedDefinition contains only the selected transform, and enables it, so that an error in
+  // another transform does not matter. Its JSON is compared with the last run's JSON to detect an
+  // outdated result. Name and TaskId are blank, so that renaming or saving the task is not such a
+  // change.
   const testedDefinition = $derived<Definition>({
     ...configuration(),
     Name: "",

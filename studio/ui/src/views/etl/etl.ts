@@ -113,8 +113,9 @@ export const findTargetNames = (script: string | null | undefined) =>
 
 const STARTER_FIELDS_MAX = 6; // the maximum number of fields in a starter script
 
-// scalarFields returns the names of the fields of a collection's first document that fit in a
-// column and can be written without quotes. It omits Id, the default name of the ID column.
+// scalarFields returns field names from a collection's first document. A field qualifies if its
+// value fits in a column and its name needs no quotes. It omits Id, the default name of the ID
+// column.
 async function scalarFields(collection: string): Promise<string[]> {
   const Query = `from ${JSON.stringify(collection)} limit 1`;
   // If the query fails or finds nothing, use a placeholder field, because the script is only a

@@ -64,7 +64,7 @@
   const second = $derived(Math.floor(timeline.span.from / 1000));
   const span = $derived(timeline.paused ? timeline.span : { from: second * 1000, to: Infinity });
   const sums = $derived(indexes.map((index) => ({ index, sum: sumBatches(index, span) })));
-  // The steps that get a column: those that take more than 1% of the time of some index.
+  // A step gets a column if it takes more than 1% of any index's time.
   const steps = $derived(STEP_ORDER.filter((step) => sums.some(({ sum }) => sum.steps[step] > sum.time / 100)));
   const slowest = $derived(
     indexes

@@ -44,7 +44,7 @@ export const STEPS = {
 export type Step = keyof typeof STEPS;
 export const STEP_ORDER = Object.keys(STEPS) as Step[];
 
-// END_REASONS has a text for each reason why a batch ended.
+// END_REASONS describes each reason for ending a batch.
 export const END_REASONS = {
   Done: "caught up",
   Bytes: "memory limit for a batch reached",

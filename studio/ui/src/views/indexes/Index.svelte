@@ -69,14 +69,14 @@
 
   // findMarkers returns the error markers for the editor of one map, or of the reduce. If the
   // server rejected the definition, the marker comes from its error, such as "map 2 of 3: line 1,
-  // column 5: …", in which part must match the text before the position. Otherwise the markers come
-  // from the indexing errors of the last test whose Action is step, without duplicates.
-  function findMarkers(part: RegExp, step: string): ErrorMarker[] {
-    const match = new RegExp(`${part.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
+  // column 5: …"; prefixPattern must match the text before the position. Otherwise the markers come
+  // from the last test's indexing errors for the given action, without duplicates.
+  function findMarkers(prefixPattern: RegExp, action: string): ErrorMarker[] {
+    const match = new RegExp(`${prefixPattern.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
     if (match) return [toMarker(match)];
     // An indexing error does not say which of several maps failed.
-    if (step === "Map" && definition!.Maps.length > 1) return [];
-    const positions = indexingErrors.filter((f) => f.Action === step).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
+    if (action === "Map" && definition!.Maps.length > 1) return [];
+    const positions = indexingErrors.filter((f) => f.Action === action).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
     return [...new Map(positions.filter((p) => p !== null).map((p) => [p[0], toMarker(p)])).values()];
   }
 

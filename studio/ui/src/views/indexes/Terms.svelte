@@ -28,11 +28,11 @@
     );
   });
 
-  // loadMore fetches one page of the terms that follow the term after, and shows them appended to
+  // loadMore fetches one page of the terms that follow startAfter, and shows them appended to
   // loadedTerms.
-  async function loadMore(after: string, loadedTerms: string[], signal?: AbortSignal) {
+  async function loadMore(startAfter: string, loadedTerms: string[], signal?: AbortSignal) {
     try {
-      const query = { name, field, fromValue: after, pageSize: PAGE_SIZE };
+      const query = { name, field, fromValue: startAfter, pageSize: PAGE_SIZE };
       const { Terms } = await get<{ Terms: string[] }>(databasePath(currentRoute.database, "indexes/terms"), { query, signal });
       terms = [...loadedTerms, ...Terms];
       reachedEnd = Terms.length < PAGE_SIZE;

@@ -72,11 +72,11 @@ function pushEvent(env: Environment, e: Event) {
   env.hasOtherEvents ||= eventTrack(e.type) === "other";
 }
 
-// appendEvents appends events, which must not be empty, to env. lost is the number of events that
+// appendEvents appends events, which must not be empty, to env. `lost` is the number of events that
 // the server reports as dropped just before them.
 //
 // After a reconnect, the feed starts again at the oldest event that the server has kept. The
-// overlapping events of env are then replaced. lost may then also count events that env already
+// overlapping events of env are then replaced. `lost` may then also count events that env already
 // has, so only the actual gap in the sequence numbers is added to env.lost.
 function appendEvents(env: Environment, events: Event[], lost: number) {
   const first = events[0]!;

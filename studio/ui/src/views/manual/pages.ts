@@ -37,8 +37,8 @@ export async function loadTokens({ path }: Page): Promise<Token[]> {
   return tokens;
 }
 
-// GROUPS lists the groups of the page list. A page belongs to the group whose prefix its path has,
-// and otherwise to "Reference". open means that the group is initially expanded.
+// GROUPS lists the groups of the page list. A page belongs to the group whose prefix matches its
+// path, and otherwise to "Reference". `open` means that the group is initially expanded.
 const GROUPS = [
   { title: "Studio", prefix: "studio", open: true },
   { title: "Guides", prefix: "guides/", open: true },

@@ -22,7 +22,7 @@
   const indexNames = $derived((currentDatabase.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
   const name = $derived(currentRoute.query.name || indexNames[0] || "");
   const documentId = $derived(currentRoute.query.docId ?? "");
-  // through is the number of the tree item that the user has expanded (see Item), or "" if none.
+  // `through` identifies the tree item that the user has expanded (see Item), or "" if none.
   const through = $derived(currentRoute.query.through ?? "");
   // The reduce key of the selected result, as a JSON array.
   const key = $derived(currentRoute.query.key || results?.list[0]?.key || "");
@@ -57,7 +57,7 @@
     rawElements(result.key)
       .map((part) => abbreviate(part, 60))
       .join(", ") || "(empty key)";
-  // describeValues lists the fields of a reduce result with their values. It omits those whose
+  // describeValues lists the fields of a reduce result with their values. It omits any field whose
   // value is part of the reduce key, which formatKey already shows.
   const describeValues = (result: TreePath) => {
     const parts = new Set(rawElements(result.key));

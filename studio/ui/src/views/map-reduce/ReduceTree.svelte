@@ -17,9 +17,9 @@
   const HEADER_HEIGHT = CAPTION_HEIGHT + ROW_HEIGHT;
   const COLUMN_GAP = 56;
 
-  // keyFields holds the fields that are hidden because every row has the same value in them as the
-  // reduce result. This is how the fields of the reduce key are recognized, but any other field
-  // with that property is hidden too.
+  // keyFields holds the hidden fields. A field is hidden if its value in every row equals its value
+  // in the reduce result. This is how the fields of the reduce key are recognized, but any other
+  // field with that property is hidden too.
   const keyFields = $derived(
     new Set(
       [...(tree.result ?? new Map())]

@@ -88,7 +88,8 @@
   const visibleSamples = $derived(samples.filter((m) => m.at >= (latest?.at ?? 0) - minutes * 60));
 
   // toSample converts a history entry or a feed message. The feed reports Resident and Available in
-  // a separate object, memory; a history entry has them itself, and is passed as both arguments.
+  // a separate object, `memory`; a history entry contains them directly, and is passed as both
+  // arguments.
   const toSample = (m: any, memory: any): Sample => ({
     at: parseTimestamp(m.Time) / 1000,
     resident: memory.Resident,

@@ -1,6 +1,6 @@
 <!--
   Lists the operations, such as imports and patches, of the current database and of the server. It
-  shows those in progress and those that ended in the last hour.
+  shows running operations and any that ended in the last hour.
 -->
 <script lang="ts">
   import OperationStatus from "../../components/OperationStatus.svelte";

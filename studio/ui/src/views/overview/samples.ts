@@ -21,8 +21,8 @@ const HISTORY_STEP_SECONDS = 5; // the time between two samples in the server's 
 // would be erratic.
 const RATE_WINDOW_SECONDS = 2;
 
-// appendSamples returns older followed by newer. It drops the samples of older that overlap newer,
-// and all samples from more than HISTORY_SECONDS before the last one.
+// appendSamples returns `older` followed by `newer`. It drops the old samples that overlap the new
+// ones, and all samples from more than HISTORY_SECONDS before the last one.
 export function appendSamples(older: Sample[], newer: Sample[]): Sample[] {
   const all = [...older.filter((sample) => sample.at < (newer[0]?.at ?? Infinity)), ...newer];
   return all.filter((sample) => sample.at >= all.at(-1)!.at - HISTORY_SECONDS);

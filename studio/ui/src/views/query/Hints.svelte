@@ -1,6 +1,6 @@
 <!--
-  Lists the hints for a query. A hint reports that the query names a collection or a field that the
-  database does not have. If a similar name exists, a button puts it into the query.
+  Lists the hints for a query. A hint reports that the query names a nonexistent collection or
+  field. If a similar name exists, a button puts it into the query.
 -->
 <script lang="ts">
   import type { Hint } from "./hints";

@@ -10,7 +10,7 @@
   import { link } from "../../lib/router.svelte";
   import type { GeoPoint } from "./locations";
 
-  // rows is the number of results in which the locations were looked for.
+  // rows is the number of results searched for locations.
   let { locations, rows }: { locations: GeoPoint[]; rows: number } = $props();
 
   // outline returns the SVG path of a polygon ring, whose points are [longitude, latitude]. Where

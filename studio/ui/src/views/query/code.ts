@@ -68,8 +68,8 @@ const multilineLiteral = (text: string, indent: string) =>
     .map(stringLiteral)
     .join(` +\n${indent}`);
 
-// Kind is the kind of result that a query has. The official RavenDB clients run a facet query with
-// a different method than a query that returns rows.
+// Kind is the kind of result that a query returns. The official RavenDB clients have separate
+// methods for facets and for rows.
 type Kind = "rows" | "facets";
 
 const nodeSnippet = (target: ConnectionTarget, text: string, parameters: string, kind: Kind) => `${nodeStore(target)}
@@ -126,8 +126,8 @@ with store.open_session() as session:
 store.close()`;
 }
 
-// snippets returns the code in each language; needs says what the user must have to run it. It
-// throws if the parameters are neither empty nor a JSON object.
+// snippets returns the code in each language, with its prerequisites in `needs`. It throws if the
+// parameters are neither empty nor a JSON object.
 export function snippets(target: ConnectionTarget, text: string, parameters: string) {
   const body = queryRequestBody(text, parameters);
   const parametersJson = rawProperties(body).get("QueryParameters")!;

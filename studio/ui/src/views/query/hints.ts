@@ -48,8 +48,8 @@ export function applyHint(text: string, { Kind, Name, Suggestion = "" }: Hint): 
   // the server does not check an update script, so it stays unchanged
   const scriptIndex = tokens.findIndex(([token], i) => token.toLowerCase() === "update" && tokens[i + 1]?.[0] === "{");
   const unknownPath = JSON.stringify(pathNames(Name));
-  // uses holds the tokens between "from" and the update script that spell the unknown path, with or
-  // without the alias as a prefix. A name that is followed by "(" is a function.
+  // `uses` holds the tokens between "from" and the update script that spell the unknown path, with
+  // or without the alias as a prefix. A name that is followed by "(" is a function.
   const uses = tokens.flatMap((token, i) => {
     const previous = tokens[i - 1]?.[0] ?? "";
     if (i <= fromIndex || (scriptIndex >= 0 && i > scriptIndex) || !token[1] || NO_FIELD_AFTER.test(previous) || tokens[i + 1]?.[0] === "(")

@@ -24,7 +24,7 @@ const searchableWord = (text: string) => (/\s.*\s/.test(text) ? /(?:^| )([A-Za-z
 
 // buildSamples returns one query for each kind of sample for which the schema has a suitable field.
 export function buildSamples({ Collection, fields: allFields }: Schema): Sample[] {
-  // Fields that most documents have come first, and among those the least nested.
+  // The most common fields come first, and among them the least nested.
   const depth = (f: Field) => parsePath(f.Path).length;
   const fields = allFields
     .filter((f) => isQueryable(f.Path) && f.samples.length > 0)
@@ -49,9 +49,9 @@ export function buildSamples({ Collection, fields: allFields }: Schema): Sample[
   const group = category ?? scalarFields.find((f) => hasOnlyType(f, "boolean")) ?? reference ?? filterField;
 
   const samples: Sample[] = [];
-  // add adds a sample, unless one of the fields that it uses is undefined, which means that no
-  // suitable field was found. clauses receives those fields in RQL syntax, and returns the part of
-  // the query after the from clause.
+  // add adds a sample, unless an entry of `used` is undefined because no suitable field was found.
+  // `clauses` receives those fields in RQL syntax, and returns the part of the query after the from
+  // clause.
   function add(title: string, used: (Field | undefined)[], clauses: (...names: string[]) => string) {
     if (used.includes(undefined)) return;
     const paths = used.map((f) => f!.Path);

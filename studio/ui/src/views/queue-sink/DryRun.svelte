@@ -14,8 +14,8 @@
   import DryRunResults from "../tasks/DryRunResults.svelte";
   import { TestRun, type ScriptMarkers, type ScriptError } from "../tasks/test-run.svelte";
 
-  // definition is the queue sink as edited, and script is the one of its scripts to run. markers
-  // receives the position of an error, so that the script editor can show it.
+  // definition is the queue sink as edited, and `script` is the script to run. markers receives the
+  // position of an error, so that the script editor can show it.
   let { definition, script, markers }: { definition: Definition; script: Definition | undefined; markers: ScriptMarkers } = $props();
 
   const testRun = new TestRun<{ commands: Command[]; output: string[] | null; error: ScriptError | null }>();

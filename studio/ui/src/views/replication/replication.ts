@@ -37,7 +37,7 @@ export function parseMode(mode: string | null | undefined) {
   return { toSink, toHub, name };
 }
 
-// watchSinks polls the sinks that are connected to the hub whose task ID hub returns.
+// watchSinks polls the sinks connected to a hub. hub() returns its task ID.
 export const watchSinks = (database: string, hub: () => number) =>
   new Polled<{ OngoingTasks: ConnectedSink[] }>(databasePath(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
 

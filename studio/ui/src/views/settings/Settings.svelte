@@ -23,9 +23,9 @@
   // the database already has an override for it.
   const canChange = (setting: Setting) => currentRoute.database !== "" && (setting.OfDatabases || setting.Source === "DatabaseRecord");
   const words = $derived((currentRoute.query.filter ?? "").toLowerCase().split(/\s+/).filter(Boolean));
-  // The URL parameter "only" limits the list to the settings that are not taken from their default
-  // ("set"), or to those that a database can override ("own"). A setting that has no effect is
-  // hidden, unless it was set or the URL has the parameter "all". Changeable settings come first.
+  // The URL parameter "only" limits the list to explicitly configured settings ("set"), or to
+  // settings that a database can override ("own"). A setting that has no effect is hidden, unless
+  // it was set or the URL has the parameter "all". Changeable settings come first.
   const visibleSettings = $derived(
     (settings ?? [])
       .filter(

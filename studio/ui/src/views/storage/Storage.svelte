@@ -36,7 +36,7 @@
   // databaseNames holds the databases to report on, one per line. It is a string, not an array, so
   // that it compares as unchanged when server.databases is polled, and the report is not reloaded.
   const databaseNames = $derived(currentRoute.database || (server.databases ?? []).flatMap((d) => (d.Disabled ? [] : d.Name)).join("\n"));
-  // With measured, the server reads every page to find out how full the pages are.
+  // If `measured` is set, the server reads every page to find out how full the pages are.
   const measured = $derived(currentRoute.query.measured === "true");
 
   async function loadReport(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
@@ -101,7 +101,7 @@
   const conflictUsage = $derived(conflictRevisions[currentRoute.database || path[0] || ""]);
   const part = $derived(breadcrumbs.at(-1));
 
-  // linkTo returns the URL of the part that names lead to, starting at the displayed part.
+  // linkTo returns the URL of the part at the path `names`, starting at the displayed part.
   const linkTo = (...names: string[]) =>
     link("storage", { ...currentRoute.query, in: [...path.slice(0, breadcrumbs.length - 1), ...names].join("\n") });
 </script>

@@ -25,8 +25,8 @@ export function squarify<T extends { size: number }>(items: T[], area: Area): Bo
   while (remaining.length > 0 && width > 0 && height > 0) {
     const scale = (width * height) / total; // square pixels per byte
     const side = Math.min(width, height);
-    // worstAspectRatio rates a strip of the first count remaining items, whose sizes total sum.
-    // Only the largest and the smallest item can be the most elongated.
+    // worstAspectRatio rates a strip of the first `count` remaining items, whose sizes add up to
+    // `sum`. Only the largest and the smallest item can be the most elongated.
     const worstAspectRatio = (count: number, sum: number) => {
       const thickness = (sum * scale) / side;
       const [long, short] = [remaining[0]!, remaining[count - 1]!].map((i) => (i.size * scale) / thickness);

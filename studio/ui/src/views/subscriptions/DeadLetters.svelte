@@ -1,7 +1,7 @@
 <!--
-  The failed documents of a subscription, in two tabs: dead letters, which have failed their last
-  try and are not sent again unless the user retries them or they change, and documents that are
-  waiting for an automatic retry.
+  The failed documents of a subscription, in two tabs: dead letters, and documents awaiting an
+  automatic retry. A dead letter has failed its last try, and is sent again only if it changes or
+  the user retries it.
 -->
 <script lang="ts">
   import { formatCount } from "../../lib/format";

@@ -44,8 +44,8 @@
   // documents of this kind.
   let dialog = $state.raw<{ action: "retry" | "discard"; ids: string[] | null } | null>(null);
 
-  // Polled repeats its request whenever state that its query reads is invalidated. The prop name is
-  // invalidated by every status response for the subscription, even if it is unchanged, whereas
+  // Polled repeats its request whenever state that its query reads is invalidated. The `name` prop
+  // is invalidated by every status response for the subscription, even if it is unchanged, whereas
   // stableName changes only when the name does.
   const stableName = $derived(name);
   const polled = new Polled<{ TotalResults: number; Results: Failure[] }>(

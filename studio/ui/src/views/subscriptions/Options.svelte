@@ -12,7 +12,7 @@
   let nodes = $state<string[]>([]); // the tags of the nodes that hold the database
 
   // tags holds the choices for the preferred node, which the API calls MentorNode. It includes the
-  // current choice even if that node is not among nodes.
+  // current choice even if that node is not in `nodes`.
   const tags = $derived([...new Set([...nodes, draft.MentorNode])].filter(Boolean).sort());
 
   get<{ Nodes: { ClusterTag: string }[] }>("topology", { query: { name: currentRoute.database } }).then(

@@ -1,6 +1,5 @@
 <!--
-  Lists the workers that are connected to a subscription, including those that are waiting for their
-  turn.
+  Lists the workers connected to a subscription, including any waiting for their turn.
 -->
 <script lang="ts">
   import { tick } from "svelte";

@@ -19,8 +19,8 @@ export async function toggleDisabled(subscription: Subscription) {
 
 const IDS_PER_REQUEST = 1000; // also the page size for listing IDs
 
-// retryOrDiscard retries or discards failed documents of the subscription name. selection is a list
-// of IDs, "Dead" for all dead letters, or "Retrying" for all documents that are waiting for a
+// retryOrDiscard retries or discards failed documents of the named subscription. selection is a
+// list of IDs, "Dead" for all dead letters, or "Retrying" for all documents that are waiting for a
 // retry. It returns the number of documents affected.
 export async function retryOrDiscard(
   name: string,
@@ -43,8 +43,8 @@ async function retryingIds(name: string): Promise<string[]> {
     const page = await get(subscriptionsPath("dead-letters"), { query: { name, state: "Retrying", start, pageSize: IDS_PER_REQUEST } });
     for (const { Id } of page.Results) ids.add(Id);
     start += page.Results.length;
-    // The bound total is only ever lowered, so the loop ends even if TotalResults keeps growing
-    // because more documents fail.
+    // `total` is only ever lowered, so the loop ends even if TotalResults keeps growing because
+    // more documents fail.
     total = page.Results.length ? Math.min(total, page.TotalResults) : 0;
   }
   return [...ids];

@@ -20,9 +20,9 @@ export interface Sample {
   rate: number | null;
 }
 
-// appendSample returns the samples of the last keepSeconds, followed by a new sample for status. at
-// is the time of status, in Unix seconds. After a pause of more than GAP_SECONDS, it first inserts
-// a sample without values, which interrupts the lines of the charts.
+// appendSample returns the samples of the last keepSeconds, followed by a new sample for status.
+// `at` is the time of that status, in Unix seconds. After a pause of more than GAP_SECONDS, it
+// first inserts a sample without values, which interrupts the lines of the charts.
 export function appendSample(
   samples: Sample[],
   status: Pick<Subscription, "Owner" | "Delivered" | "Lag">,

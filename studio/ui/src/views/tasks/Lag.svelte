@@ -4,7 +4,7 @@
   import { formatSeconds } from "../subscriptions/subscriptions";
   import type { Lag } from "./tasks";
 
-  // lag is null if it was not measured. now is the time up to which the age of the oldest pending
+  // lag is null if it was not measured. `now` is the time up to which the age of the oldest pending
   // item is measured, in Unix milliseconds.
   let { lag, now }: { lag: Lag | null; now: number } = $props();
 </script>

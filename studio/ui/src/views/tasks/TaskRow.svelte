@@ -14,9 +14,9 @@
   import { describeTask, describeTarget, type TaskInfo } from "./targets";
   import type { Row } from "./tasks";
 
-  // info holds the definition of the task, and is missing in the list for all databases. now is in
-  // Unix milliseconds. singleDatabase is false in the list for all databases, where each row also
-  // names its database.
+  // info holds the definition of the task, and is missing in the list for all databases. `now` is
+  // in Unix milliseconds. singleDatabase is false in the list for all databases, where each row
+  // also names its database.
   let {
     row,
     info,

@@ -8,7 +8,7 @@
 
   let { label, placeholder, value = $bindable() }: { label: string; placeholder: string; value: string | null | undefined } = $props();
 
-  // DurationInput writes its value back when it mounts. set ignores a duration that is unchanged,
+  // DurationInput writes its value back when it mounts. set() ignores an unchanged duration,
   // because formatting it again could yield another string, and the draft would count as edited.
   function set(ms: number | null) {
     if (ms !== parseTimeSpan(value)) value = ms ? formatTimeSpan(ms) : null;

@@ -101,7 +101,7 @@ export function taskHealth(task: Task, subscription?: Subscription): TaskHealth 
     (task.State === "Active" || task.State === "Failing") && detailedState && detailedState !== "Disabled" ? detailedState : task.State;
   const reason = task.State === "Stopped" ? task.Why : (task.Details?.Reason ?? subscription?.Reason ?? "");
   const deadLetters = task.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
-  // A pause that has a reason was ordered by the server, because a user cannot give a reason.
+  // A pause with a reason came from the server, because a user cannot give a reason.
   const isPausedByServer = state === "Paused" && reason !== "";
   const tone = isPausedByServer ? "bad" : (STATE_TONES[state] ?? "");
   return { state, tone, reason, deadLetters, urgency: tone === "bad" || task.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };

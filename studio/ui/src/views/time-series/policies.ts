@@ -153,9 +153,9 @@ const toSeconds = (period: Period) => {
   return Unit === "None" ? Infinity : Unit === "Month" ? Value * 30.5 * 86_400 : Value;
 };
 
-// describeDeletions returns a text for each retention that is shorter in after than in before, such
-// as "Raw entries in Users older than 3 days". A policy that is missing or disabled in before
-// counts as keeping its entries forever.
+// describeDeletions returns a description of each retention period that was shortened, such as "Raw
+// entries in Users older than 3 days". A policy that is missing or disabled in `before` counts as
+// keeping its entries forever.
 export function describeDeletions(before: Draft, after: Draft): string[] {
   return after.collections
     .filter((c) => c.enabled)

@@ -16,8 +16,8 @@ export interface Request {
   ClientIP: string;
   RequestSizeInBytes: number;
   ResponseSizeInBytes: number;
-  // at is the time at which the request counts in the rates, in Unix milliseconds. For a live
-  // request, this is when the Studio received it from the feed.
+  // `at` is when the request counts in the rates, in Unix milliseconds. For a live request, this is
+  // when the Studio received it from the feed.
   at: number;
   // Count is set only if this is a total from requestsFromHistory. It is the number of requests,
   // and the sizes and ElapsedMilliseconds are their sums.

@@ -42,7 +42,7 @@
   );
 
   // start lets the browser download the export by clicking a link. The page cannot observe such a
-  // download, so start first obtains an operation ID, passes it in the link, and waits for that
+  // download, so start() first obtains an operation ID, passes it in the link, and waits for that
   // operation to end.
   async function start() {
     const { database } = currentRoute;

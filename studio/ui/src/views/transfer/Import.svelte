@@ -123,9 +123,9 @@
     await run(typedUpload ?? (report?.Format === "csv" ? await inferColumnTypes(currentUpload) : currentUpload), "");
   }
 
-  // run imports a file, starting at a resume marker, or at the beginning if marker is "". While the
-  // import runs, run polls its progress and keeps the last marker. If the server dies, there is no
-  // final report, and the import can be resumed only from that marker.
+  // run imports a file, starting at a resume marker, or at the beginning if marker is "".
+  // Meanwhile, it polls the import's progress and keeps the last marker. If the server dies, there
+  // is no final report, and the import can be resumed only from that marker.
   async function run(typedUpload: UploadRequest, marker: string) {
     const { database, file } = typedUpload;
     // The link of the notification.

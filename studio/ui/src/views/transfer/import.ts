@@ -3,7 +3,7 @@
 import { ApiError, databasePath, type Query, send } from "../../lib/api";
 import type { TransferReport } from "./transfer";
 
-// Of a file larger than this, only the beginning is previewed, because every change of an option
+// For a file larger than this, only the beginning is previewed, because every change of an option
 // uploads the previewed part again.
 const FULL_PREVIEW_BYTES_MAX = 4 << 20;
 const PREVIEW_ITEMS = 1000; // the preview of such a file stops after this many items
@@ -123,9 +123,9 @@ async function dryRun(upload: Upload, extraQuery: Query, options: SendOptions): 
   }
 }
 
-// withTypes returns upload with each CSV column set to the type that fits all rows that a dry run
-// has read. On its own, the server would infer the types from the first rows only. "#3=text" sets
-// the type of the third column. If no type has to be set, withTypes returns upload itself.
+// withTypes returns upload with each CSV column set to a type that fits every row read by the dry
+// run. On its own, the server would infer the types from the first rows only. "#3=text" sets the
+// type of the third column. If no type has to be set, withTypes returns upload itself.
 function withTypes(upload: Upload, report?: DryRun): Upload {
   const types = (report?.Columns ?? []).flatMap((c, i) =>
     c.Suggested === c.Type || c.Suggested === "auto" ? [] : `#${i + 1}=${c.Suggested}`,
