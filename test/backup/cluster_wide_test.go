@@ -53,8 +53,8 @@ func (n *testNode) runClusterTx(wantStatus int, database string, commands ...obj
 }
 
 // changeVector loads a document and returns its change vector. query is the document ID, optionally
-// followed by more URL parameters. With txMode=ClusterWide, the server returns a change vector that
-// has the Raft index of the document's atomic guard.
+// followed by more URL parameters. With txMode=ClusterWide, the server returns a change vector
+// containing the Raft index of the document's atomic guard.
 func (n *testNode) changeVector(database, query string) string {
 	n.t.Helper()
 	type document struct {
@@ -67,9 +67,9 @@ func (n *testNode) changeVector(database, query string) string {
 }
 
 // createWithGuards creates a database with two documents that have atomic guards, as wantGuards
-// expects. An atomic guard is a compare-exchange value that exists for each document that a
-// cluster-wide transaction has written. It makes a later such transaction fail unless it is based
-// on the current version of the document.
+// expects. An atomic guard is a compare-exchange value kept for each document written by a
+// cluster-wide transaction. It makes a later cluster-wide transaction fail unless it is based on
+// the current version of the document.
 func (n *testNode) createWithGuards(database string) {
 	n.t.Helper()
 	n.createDatabase(database, 1, nil)

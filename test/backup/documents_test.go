@@ -48,8 +48,9 @@ const documentsPath = "/admin/restore/documents"
 
 // After the backup, users/1 is deleted and users/2 is overwritten; users/9 never exists. A preview
 // shows each document as it is in the backup and as it is now. A restore with OnlyMissing brings
-// back users/1 with its extensions, and keeps the newer users/2. A restore by ID then finds users/1
-// unchanged and restores users/2, whose newer version is saved as a revision.
+// back users/1 with its attachment, counter and time series, and keeps the newer users/2. A restore
+// by ID then finds users/1 unchanged and restores users/2, whose newer version is saved as a
+// revision.
 func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 	for _, backupType := range []string{"Snapshot", "Backup"} {
 		for name, encrypted := range map[string]bool{"plain": false, "encrypted": true} {

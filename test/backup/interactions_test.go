@@ -42,7 +42,7 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 }
 
 // The continuous backup is pinned to node B, so no other node takes it over. While B is down, A's
-// writes are in no backup, and A's status must report that with the warning Unprotected.
+// writes are not backed up, and A's status must report that with the warning Unprotected.
 func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64

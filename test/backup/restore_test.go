@@ -31,7 +31,7 @@ const (
 // is a logical backup, which is a dump.
 var backupTypes = []string{"Snapshot", "Backup"}
 
-// testKey returns a base64-encoded encryption key that consists of 32 times the byte b.
+// testKey returns a base64-encoded encryption key made of 32 copies of b.
 func testKey(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
 // shop is a test database with every kind of content, and a backup task that writes to folder. The
@@ -135,9 +135,9 @@ func hasPlaintextMarker(t testing.TB, dir string) bool {
 	})
 }
 
-// Each source is a combination of a database and a backup that are encrypted or not. It is restored
-// three times: with the encryption of the original (Same), unencrypted (Plain), and with a new key
-// (Rekeyed).
+// Each source combines an encrypted or plain database with an encrypted or plain backup. It is
+// restored three times: with the encryption of the original (Same), unencrypted (Plain), and with a
+// new key (Rekeyed).
 func TestRestore_ConvertsEncryptionForEachBackupType(t *testing.T) {
 	databaseKey, backupKey, newKey := testKey(1), testKey(2), testKey(3)
 	sources := []struct {
@@ -196,7 +196,8 @@ func TestRestore_ConvertsEncryptionForEachBackupType(t *testing.T) {
 }
 
 // restorePoints is part of the response of /admin/restore/points. Spans are the ranges of storage
-// transactions to which a continuous backup can restore, and List has the backups of all databases.
+// transactions to which a continuous backup can restore, and List contains the backups of all
+// databases.
 type restorePoints struct {
 	NeedsKey  bool
 	Databases []struct {
@@ -347,9 +348,9 @@ func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 }
 
 // A restored database removes no data until its tasks are resumed: expired documents and
-// compare-exchange values stay, and so do revisions beyond the limit of 3 that the collection Users
-// has. Resuming enables only the tasks that were enabled in the backup, so the subscription "off"
-// stays disabled.
+// compare-exchange values stay, and so do revisions beyond the Users collection's limit of 3.
+// Resuming enables only the tasks that were enabled in the backup, so the subscription "off" stays
+// disabled.
 func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 	for _, backupType := range backupTypes {
 		t.Run(backupType, func(t *testing.T) {
@@ -478,9 +479,9 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			t.Errorf("statistics before the new writes = %+v, after them = %+v; want the same numbers of conflicts and revisions", stats.Documents, after.Documents)
 		}
 		wantContains(t, a.mustRequest("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
-		// The known vector is the change vector of all writes that a database has. Subscriptions
-		// and clients rely on its entry for the original replica to see that the restored database
-		// has that replica's writes.
+		// The known vector is the change vector of all writes in a database. Subscriptions and
+		// clients rely on its entry for the original replica to see that the restored database
+		// contains that replica's writes.
 		if backupType == "Snapshot" {
 			wantKnownReplica(t, b, name, a.db(backupType).ID())
 		}

@@ -28,7 +28,8 @@ const rareSchedule = "0 0 29 2 */7"
 type taskState struct {
 	TaskID uint64
 	Owner  string
-	// Live is true if the entry has the owner's current status rather than the last saved status.
+	// Live is true if the entry contains the owner's current status rather than the last saved
+	// status.
 	Live bool
 	// LastFull is the time of the last full backup, and LastProven is when a restore drill last
 	// passed.
@@ -49,7 +50,7 @@ func (n *testNode) taskState(database string, id uint64) taskState {
 	return tasks[slices.IndexFunc(tasks, func(t taskState) bool { return t.TaskID == id })]
 }
 
-// startFullBackup asks the backup task id for a full backup, and returns without waiting for it.
+// startFullBackup asks the given backup task for a full backup, and returns without waiting for it.
 // The response identifies the operation, for awaitOperation.
 func (n *testNode) startFullBackup(database string, id uint64) (response string) {
 	n.t.Helper()
@@ -63,7 +64,7 @@ func (n *testNode) awaitText(path, text string) {
 }
 
 // startSecuredNode starts a secured node whose clock runs clockOffset nanoseconds ahead. The node
-// joins the cluster of first, or creates a cluster if first is nil.
+// joins the given node's cluster, or creates a cluster if that node is nil.
 func startSecuredNode(t *testing.T, clockOffset *atomic.Int64, first *nodetest.Node, settings ...string) (*testNode, *nodetest.Node) {
 	t.Helper()
 	skipIfShort(t)

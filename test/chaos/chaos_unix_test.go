@@ -110,7 +110,7 @@ func prepareDatabases(t *testing.T, c *nodes.Cluster) {
 }
 
 // forceReplacement isolates node A until node C has replaced it in the group of movingDB. This way,
-// even the shortest run replaces a replica that has writes which no other node has.
+// even the shortest run replaces a replica with unreplicated writes.
 func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
@@ -126,11 +126,11 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	})
 }
 
-// injectFaults injects one fault after another for the duration total, often before the cluster has
+// injectFaults injects one fault after another for the given duration, often before the cluster has
 // recovered from the previous fault. All faults have ended when it returns.
 //
-// A third of the faults end with the breaking of all connections, so that the bytes that a
-// partition has held back are lost rather than delivered late.
+// A third of the faults end by breaking all connections, so that bytes held back by a partition are
+// lost rather than delivered late.
 func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, total time.Duration) {
 	t.Helper()
 	for n, start := 0, time.Now(); time.Since(start) < total; n++ {

@@ -171,7 +171,7 @@ func (l *deliveryLog) missedIDsLocked() (ids []string) {
 	return ids
 }
 
-// awaitBatch waits for the first batch that arrives after the time since, from a node for which
+// awaitBatch waits for the first batch that arrives after the given time, from a node for which
 // isFrom returns true. It then discards all recorded arrivals.
 func (l *deliveryLog) awaitBatch(c *nodes.Cluster, since time.Time, isFrom func(node string) bool) (found arrival) {
 	c.WaitUntil("a batch arrives", func() error {
@@ -187,8 +187,8 @@ func (l *deliveryLog) awaitBatch(c *nodes.Cluster, since time.Time, isFrom func(
 	return found
 }
 
-// killOwner waits until the node with the tag owner delivers batches, kills it, and returns the
-// time from the kill until the first batch from another node.
+// killOwner waits until the given owner node delivers batches, kills it, and returns the time from
+// the kill until the first batch from another node.
 //
 // Before it returns, it restarts the node and waits until the node owns the subscription again, and
 // until a write to each node reaches both other replicas. The next kill therefore hits a healthy

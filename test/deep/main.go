@@ -62,7 +62,7 @@ func run(ctx context.Context, out io.Writer, args []string) error {
 func selectParts(names []string) ([]part, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
-			return nil, fmt.Errorf("there is no part %q: -list shows them", name)
+			return nil, fmt.Errorf("unknown part %q: use -list to see all parts", name)
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
@@ -71,7 +71,7 @@ func selectParts(names []string) ([]part, error) {
 }
 
 // prioritize returns the changed parts in their order, followed by the unchanged parts. The list of
-// unchanged parts starts at the index rotation, modulo its length, and wraps around.
+// unchanged parts starts at index (rotation % length), and wraps around.
 func prioritize(all []part, changed map[string]bool, rotation uint64) []part {
 	var first, rest []part
 	for _, p := range all {

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 )
 
-// awaitTrustedCertificate waits until a client that trusts only the ACME authority accepts the
-// server's certificate for name.
+// awaitTrustedCertificate waits until a client that trusts only the ACME CA accepts the server's
+// certificate for name.
 func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, name string) {
 	t.Helper()
 	roots := pebble.Roots()
@@ -27,7 +27,7 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 // certificate through a DNS hook, a program that creates the DNS record, and the running server
 // loads the new file. Only the user may have access to the files that the command writes.
 //
-// Pebble is the ACME test authority of Let's Encrypt, not the storage engine of that name.
+// Pebble is Let's Encrypt's ACME test CA, not the storage engine of that name.
 func TestPebble_CertCommandWritesCertificateThatServerLoads(t *testing.T) {
 	pebble, dir := acmetest.Start(t), filepath.Join(t.TempDir(), "public")
 	runCertCommand := func(wantCode int, want string, extraArgs ...string) {
@@ -41,7 +41,7 @@ func TestPebble_CertCommandWritesCertificateThatServerLoads(t *testing.T) {
 	runCertCommand(0, "is valid until", "db.test", "--http", pebble.HTTPAddress)
 	runCertCommand(0, "is valid until", "db.test")
 	if pebble.Orders() != 1 {
-		t.Errorf("the authority received %d certificate orders, want 1", pebble.Orders())
+		t.Errorf("the CA received %d certificate orders, want 1", pebble.Orders())
 	}
 	s := startServer(t, t.TempDir(), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Path="+filepath.Join(dir, "certificate.pem"))
 	awaitTrustedCertificate(t, pebble, s, "db.test")
@@ -71,6 +71,6 @@ func TestPebble_ServerReusesCertificateAfterRestart(t *testing.T) {
 		<-s.exited
 	}
 	if pebble.Orders() != 1 {
-		t.Errorf("the authority received %d certificate orders, want 1", pebble.Orders())
+		t.Errorf("the CA received %d certificate orders, want 1", pebble.Orders())
 	}
 }

@@ -23,8 +23,8 @@ type testCluster struct {
 // startCluster starts a cluster of n processes, with a database named "Kills" on all of them. The
 // nodes get the tags A, B, C and so on, in the order of c.servers.
 //
-// It waits until all nodes are voters. Topology.Members has the URL of each voter, so the tests
-// count the voters by the occurrences of "http:".
+// It waits until all nodes are voters. Topology.Members contains the URL of each voter, so the
+// tests count the voters by the occurrences of "http:".
 func startCluster(t *testing.T, n int) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
@@ -103,7 +103,7 @@ func (c *testCluster) awaitConvergence() string {
 	}
 }
 
-// firstDifference quotes the surroundings of the first place where one of the texts differs from
+// firstDifference quotes the text around the first place where one of the texts differs from
 // texts[0].
 func firstDifference(texts []string) string {
 	for i, text := range texts[1:] {
@@ -252,8 +252,8 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	}
 }
 
-// A node that must delete its replica may have writes that no other node has. They are not lost,
-// even if all other replicas are down.
+// A node that must delete its replica may hold unreplicated writes. They are not lost, even if all
+// other replicas are down.
 //
 // The database is on A and B; C has no replica, and only provides the quorum. B receives writes
 // while A is down, and is then removed from the group. It keeps its files until A is back and has

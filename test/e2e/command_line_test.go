@@ -18,8 +18,8 @@ import (
 )
 
 // wantRefusal runs the binary with args, and checks that it exits with an error that contains all
-// of words, ignoring case. An exit code of -1 does not count as an error: it means that the process
-// kept running and runBinary killed it.
+// the given words, ignoring case. An exit code of -1 does not count as an error: it means that the
+// process kept running and runBinary killed it.
 func wantRefusal(t *testing.T, args []string, words ...string) {
 	t.Helper()
 	code, out := runBinary(t, args...)

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// skippedExamples maps a substring of each example that this test cannot run to the reason.
+// skippedExamples maps a substring of each skipped example to the reason for skipping it.
 var skippedExamples = map[string]string{
 	"s3://":                  "needs S3; test/targets has it",
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
@@ -48,8 +48,8 @@ var setupScripts = map[string]string{
 
 // exampleScript holds the examples of one help text. They run in order, in one shell.
 type exampleScript struct {
-	// command is the subcommand whose help has the examples, such as "cluster token". It is empty
-	// for the help of rookery itself.
+	// command is the subcommand whose help contains the examples, such as "cluster token". It is
+	// empty for the help of rookery itself.
 	command string
 	lines   []string
 }

@@ -57,7 +57,7 @@ func createEncryptedDatabase(t *testing.T, s *server, name string) {
 }
 
 // wantDocumentReadable checks that the server returns, decrypted, the document that
-// createEncryptedDatabase stored in the database name.
+// createEncryptedDatabase stored in the named database.
 func wantDocumentReadable(t *testing.T, s *server, name string) {
 	t.Helper()
 	if resp := s.mustRequest(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(resp.body, []byte(plaintextMarker)) {

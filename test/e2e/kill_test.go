@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// killLoops returns how often to kill the server: ROOKERY_KILL_LOOPS, or 5.
+// killLoops returns how many times to kill the server: ROOKERY_KILL_LOOPS, or 5.
 func killLoops(t *testing.T) int {
 	t.Helper()
 	return countFromEnv(t, "ROOKERY_KILL_LOOPS", 5)

@@ -39,7 +39,7 @@ func TestServer_TwelveServersShareOneMachine(t *testing.T) {
 		}
 		anonymous, peak := s.processBytes("RssAnon"), s.residentPeak()
 		if peak > serverLimitMiB<<20 {
-			t.Errorf("server %d: %d MiB resident at the peak, %d are allowed", i, peak>>20, serverLimitMiB)
+			t.Errorf("server %d: %d MiB resident at the peak, want at most %d", i, peak>>20, serverLimitMiB)
 		}
 		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, anonymous>>20, peak>>20)
 		total += anonymous

@@ -97,8 +97,8 @@ type importLoad struct {
 	// number of acknowledged batches per writer; batches are numbered from 0
 	ackedBatches  [importWriters]atomic.Int64
 	peakAnonymous atomic.Int64 // highest anonymous memory of the server so far, in bytes
-	// oomExits counts how often the server exited after its limit was lowered, and killed how often
-	// it survived and had to be killed.
+	// oomExits counts how often the server exited after its limit was lowered, and
+	// importLoad.killed how often it survived and had to be killed.
 	oomExits, killed int
 }
 

@@ -13,8 +13,7 @@ import (
 // and move their old database files to the directory Former.
 //
 // The database "There" is only on B, so the command's preview must list it as lost. The test
-// shortens two phrases of that preview before it compares them. A group of three members is
-// recognized by the six quotation marks around their tags.
+// shortens two phrases of that preview before it compares them.
 func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	c := startCluster(t, 3)
 	c.servers[1].mustRequest(t, "PUT", "/admin/databases?name=There&replicationFactor=1", `{"DatabaseName":"There","Topology":{"Members":["B"]}}`)
@@ -60,6 +59,7 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 		survivor.mustRequest(t, "PUT", "/admin/databases/node?name=Kills", "")
 	}
 	c.waitUntil("all have the database", func(s *server) bool {
+		// Three member tags have six quotation marks.
 		return strings.Count(string(s.mustRequest(t, "GET", "/admin/databases?name=Kills", "").field(t, "Topology", "Members")), `"`) == 6
 	})
 	if got := c.awaitConvergence(); !strings.Contains(got, `"alone"`) || strings.Contains(got, `"docs/1"`) {

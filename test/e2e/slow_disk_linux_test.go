@@ -17,8 +17,8 @@ import (
 
 const (
 	throttledBytesPerSecond = 8 << 10 // the write rate of the slow disk
-	// stallingBytes is the size that is requested from randomText for the document that stalls.
-	// randomText caps it at fillPayloadMax, which still takes many seconds to write at that rate.
+	// stallingBytes is the size requested from randomText for the stalling document. randomText
+	// caps it at fillPayloadMax, which still takes many seconds to write at that rate.
 	stallingBytes  = 1 << 20
 	warningTimeout = 20 * time.Second // far longer than it takes to report a slow disk
 	cachedReads    = 200              // documents that are read repeatedly
@@ -49,7 +49,7 @@ func newThrottle(t *testing.T, dir string) throttle {
 		}
 	})
 	if err := cgroup.setWriteRate(throttledBytesPerSecond); err != nil {
-		t.Skipf("the disk %s cannot be made slow: %v", cgroup.device, err)
+		t.Skipf("cannot throttle disk %s: %v", cgroup.device, err)
 	}
 	return cgroup
 }
@@ -115,7 +115,7 @@ func (s *server) putValue(t *testing.T, id, value string) {
 // readWhileSlow reads documents until the server has reported the slow disk both in the log and as
 // a performance hint, or until warningTimeout. It returns the read latencies, and the time from
 // stallStart until each report, which is 0 if there was no report. It fails the test if the stalled
-// write finishes first, which it sees from a value in writeDone.
+// write finishes first, as signaled on writeDone.
 func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, writeDone chan time.Duration) (readLatencies []time.Duration, loggedAfter, hintedAfter time.Duration) {
 	t.Helper()
 	for i := 0; (loggedAfter == 0 || hintedAfter == 0) && time.Since(stallStart) < warningTimeout; i++ {

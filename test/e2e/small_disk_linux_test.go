@@ -47,8 +47,7 @@ func (d smallDisk) freeBytes(t *testing.T) int64 {
 	return int64(stat.Bavail) * int64(stat.Bsize) //nolint:unconvert // it is 32 bits wide in 32-bit programs
 }
 
-// fillAllBut replaces the ballast with one of such a size that only the given number of bytes is
-// free.
+// fillAllBut recreates the ballast so that only the given number of bytes is free.
 func (d smallDisk) fillAllBut(t *testing.T, bytes int64) {
 	t.Helper()
 	file, err := os.Create(d.ballastPath())

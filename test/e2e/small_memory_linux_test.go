@@ -38,7 +38,7 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 			suite := buildSuite(t, importPath, root)
 			peak := runWithMemoryLimit(t, limit, dir, suite, "-test.short", "-test.timeout=150s")
 			if peak > limit {
-				t.Errorf("%d MiB of memory at the peak, %d are allowed", peak>>20, limit>>20)
+				t.Errorf("%d MiB of memory at the peak, want at most %d", peak>>20, limit>>20)
 			}
 			t.Logf("%d MiB at the peak", peak>>20)
 		})

@@ -12,8 +12,8 @@ import (
 )
 
 // Whether it is interrupted or its output is closed, "rookery subscribe" exits cleanly and deletes
-// its temporary subscription. The test reads only the first line of the output, which must have the
-// document notes/1 or books/1.
+// its temporary subscription. The test reads only the first line of the output, which must contain
+// the document notes/1 or books/1.
 func TestSubscribe_EndsCleanly(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.createDatabase(t, "shop")

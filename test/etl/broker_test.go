@@ -37,7 +37,8 @@ func beginDestination(t *testing.T, driver load.Driver, o load.Options) load.Des
 	return d
 }
 
-// wantRefused checks that err is a *load.RefusedError whose message contains part, and returns it.
+// wantRefused checks that err is a *load.RefusedError whose message contains the given text, and
+// returns it.
 func wantRefused(t *testing.T, err error, part string) *load.RefusedError {
 	t.Helper()
 	refused, ok := errors.AsType[*load.RefusedError](err)
@@ -47,8 +48,8 @@ func wantRefused(t *testing.T, err error, part string) *load.RefusedError {
 	return refused
 }
 
-// wantUnavailable checks that err contains part, and is an error after which the task would wait
-// and retry.
+// wantUnavailable checks that err contains the given text, and is an error after which the task
+// would wait and retry.
 func wantUnavailable(t *testing.T, err error, part string) {
 	t.Helper()
 	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), part) {
@@ -67,7 +68,7 @@ func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored ma
 	return c
 }
 
-// receiveUntil receives messages up to the one with the ID last, and returns them. It omits the
+// receiveUntil receives messages up to the one with the given ID, and returns them. It omits the
 // entries that only advance an offset (consume.Message.Marker).
 func receiveUntil(t *testing.T, c consume.Consumer, last string) (messages []consume.Message) {
 	t.Helper()
@@ -126,11 +127,11 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 	if i := slices.IndexFunc(got.Tasks, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); i >= 0 {
 		return got.Tasks[i], nil
 	}
-	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Tasks)
+	return brokerTask{}, fmt.Errorf("task %s has no owner in %+v", name, got.Tasks)
 }
 
 // awaitValue waits until the field Value of a document on a node is at least atLeast, and returns
-// it. With atLeast 0, it only reads the value. Its failure message has the status of the queue
+// it. With atLeast 0, it only reads the value. Its failure message includes the status of the queue
 // sink, which the tests always name "in".
 func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()

@@ -98,8 +98,8 @@ func (index searchIndex) newDestination() load.Destination {
 	return d
 }
 
-// change returns a change of the document id with one row for each of totals, the JSON value of the
-// row's field Total. Without totals, the change is a delete.
+// change returns a change to the given document with one row for each of totals, the JSON value of
+// the row's field Total. Without totals, the change is a delete.
 func (index searchIndex) change(id string, totals ...string) load.Change {
 	c := load.Change{ID: id, Replaces: true, Deleted: len(totals) == 0}
 	for _, total := range totals {
@@ -131,9 +131,9 @@ func (index searchIndex) checkContents(want string) error {
 	return nil
 }
 
-// A change replaces all entries of its document, whatever the case of the ID, and leaves those of
-// the document with the similar ID "orders/1 2" alone. The cases differ in how the index maps the
-// field DocumentId before the task begins.
+// A change replaces all entries of its document, whatever the case of the ID, and leaves the
+// entries of the document with the similar ID "orders/1 2" alone. The cases differ in how the index
+// maps the field DocumentId before the task begins.
 func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	for name, mapping := range map[string]string{
 		"index does not exist": "", "DocumentId is not mapped": `{}`,

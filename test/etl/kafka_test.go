@@ -77,7 +77,7 @@ func TestKafka_InteroperatesWithKcat(t *testing.T) {
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
 `
 	if got := kcat(t, broker, "", "-C", "-e", "-Z", "-f", `%k %s %h\n`); got != want {
-		t.Errorf("kcat read these records, want a put of orders/1 and a delete of orders/2 with the headers in the constant want:\n%s", got)
+		t.Errorf("kcat read:\n%s\nwant:\n%s", got, want)
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
 	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
@@ -210,7 +210,8 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 		return response, nil, true
 	})
 	c := openConsumer(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
-	// The first batch has only the marker that records the start offset (consume.Message.Marker).
+	// The first batch contains only the marker that records the start offset
+	// (consume.Message.Marker).
 	_, err := c.Receive(t.Context())
 	must(t, err)
 	_, err = c.Receive(t.Context())

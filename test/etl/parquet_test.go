@@ -16,8 +16,8 @@ import (
 )
 
 // queryCurrentSales runs the query from the manual in DuckDB, on the Parquet files under dir. The
-// query returns the rows of the latest version of each document that is not deleted. The result has
-// them as "<ID>,<Company>,<Freight>", separated by spaces.
+// query returns the rows of the latest version of each document that is not deleted. The result
+// lists them as "<ID>,<Company>,<Freight>", separated by spaces.
 func queryCurrentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/etl-parquet.md")

@@ -1,4 +1,4 @@
-//nolint:thelper // the functions for each server are tests, whose own lines a failure should name
+//nolint:thelper // the functions for each server are tests; failures should point at their lines
 package etl_test
 
 import (

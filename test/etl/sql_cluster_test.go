@@ -73,7 +73,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			outside.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
 				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
-					return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", list, err)
+					return fmt.Errorf("unexpected response %v (error: %w)", list, err)
 				}
 				return nil
 			})
@@ -142,7 +142,7 @@ func awaitTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	c.WaitUntil("the task has an owner", func() error {
 		var stats struct{ Results []struct{ Owner string } }
 		if err := c.Do(t.Context(), 0, "GET etl/stats?name=dw", nil, &stats); err != nil || len(stats.Results) != 1 || stats.Results[0].Owner == "" {
-			return fmt.Errorf("the response is %v (error: %w), and lacks the awaited result", stats, err)
+			return fmt.Errorf("unexpected response %v (error: %w)", stats, err)
 		}
 		owner = int(stats.Results[0].Owner[0] - 'A')
 		return nil

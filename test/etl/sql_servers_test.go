@@ -29,8 +29,8 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// sqlPassword is the password of the task's user. It has spaces, a semicolon and a quote, to test
-// the quoting in connection strings.
+// sqlPassword is the password of the task's user. It contains spaces, a semicolon and a quote, to
+// test the quoting in connection strings.
 const sqlPassword = "not a; real 'secret"
 
 // sqlServer describes a test server: PostgreSQL or MariaDB.
@@ -285,7 +285,7 @@ func (db *sqlDatabase) newDestination(o load.Options) load.Destination {
 type sqlOwner struct {
 	load.Destination
 	t *testing.T
-	// checkpoint has the owner's term, and the number and the position of the last batch sent.
+	// checkpoint holds the owner's term, and the number and the position of the last batch sent.
 	checkpoint load.Checkpoint
 	// resume is the result of the last Begin.
 	resume load.Resume

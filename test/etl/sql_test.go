@@ -1,4 +1,4 @@
-//nolint:thelper // the functions for each server are tests, whose own lines a failure should name
+//nolint:thelper // the functions for each server are tests; failures should point at their lines
 package etl_test
 
 import (
@@ -84,8 +84,8 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
 		must(t, owner.send("1", shopOrderChange(t, "o/1", 1)))
-		// Loading the same batch again is rejected, because rookery_position, the table in which
-		// the destination stores the task's position, already has its number.
+		// Loading the same batch again is rejected, because its number is already in the position
+		// table, rookery_position.
 		wantRetryable(t, renderAndLoad(t, owner, owner.checkpoint, shopOrderChange(t, "o/1", 1)), "rookery_position")
 		must(t, db.newOwner(2, o).send("2", shopOrderChange(t, "o/1", 2)))
 		if err := owner.send("old", shopOrderChange(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
@@ -234,8 +234,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 		// wantRejected sends a batch of three changes, of which the second (index 1) has the given
 		// rows, and expects a refusal whose message contains text. If mustNameDocument is false,
 		// the refusal may omit which change is at fault. That is the case for the errors that
-		// MariaDB reports, whereas PostgreSQL names the failing row. "uplicate" matches both
-		// "duplicate" and "Duplicate".
+		// MariaDB reports, whereas PostgreSQL names the failing row.
 		wantRejected := func(mustNameDocument bool, text string, rows ...string) {
 			t.Helper()
 			err := owner.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), shopOrderChange(t, "o/3", 3))
@@ -255,7 +254,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 		wantRejected(serverNamesRow, "total", `Orders {"Total":"12 eggs"}`)
 		wantRejected(serverNamesRow, "range", `Orders {"Total":1e12}`)
 		wantRejected(serverNamesRow, "orders", `Orders {"Total":-1}`)
-		wantRejected(serverNamesRow, "uplicate", `Orders {}`, `Orders {}`)
+		wantRejected(serverNamesRow, "uplicate", `Orders {}`, `Orders {}`) // "duplicate" or "Duplicate"
 		wantRejected(serverNamesRow, "product", `Orders {}`, `Items {}`)
 		wantRejected(false, "foreign key", `Items {"Product":"tea"}`)
 		wantRejected(true, "takes integers", `Orders {"Total":1.5}`)

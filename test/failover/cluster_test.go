@@ -87,7 +87,7 @@ func newCluster(t *testing.T) *testCluster {
 	return c
 }
 
-// start starts the node host. If the node has run before, it restarts on its existing disk.
+// start starts the given node. If the node has run before, it restarts on its existing disk.
 func (c *testCluster) start(host string) *server.Server {
 	cfg, _, err := config.Parse(append([]string{
 		"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// eventTexts returns the texts of a node's events that contain part, oldest first.
+// eventTexts returns the texts of a node's events that contain a substring, oldest first.
 func (c *testCluster) eventTexts(host, part string) (texts []string) {
 	list, _ := c.nodes[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
 	for _, e := range list {
@@ -20,8 +20,8 @@ func (c *testCluster) eventTexts(host, part string) (texts []string) {
 	return texts
 }
 
-// wantLogged checks that the event log of a node has exactly the given number of events that
-// contain part.
+// wantLogged checks that the event log of a node has exactly the given number of events containing
+// a substring.
 func (c *testCluster) wantLogged(host, part string, times int) {
 	c.t.Helper()
 	if got := len(c.eventTexts(host, part)); got != times {

@@ -9,7 +9,7 @@ import (
 
 // hiLoRange is the response of GET /hilo/next: a range of numbers from which a client generates IDs
 // such as "orders/<number>-<ServerTag>". ServerTag is normally the tag of the node. It is unrelated
-// to the request's parameter tag, which is the ID prefix.
+// to the query parameter "tag", which is the ID prefix.
 type hiLoRange struct {
 	Low, High int
 	ServerTag string
@@ -34,7 +34,7 @@ func (ids issuedIDs) requestRange(c *testCluster, host string) hiLoRange {
 	return r
 }
 
-// A client that closes returns the unused rest of its range: "last" is the last number that it
+// A client that closes returns the unused remainder of its range: "last" is the last number that it
 // used, and "end" is the end of the range. A node of a cluster must ignore this, because another
 // node may have issued that range.
 func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {

@@ -28,7 +28,7 @@ func (c *testCluster) wantDrain(host, tag string, wantSafe bool, texts ...string
 	}
 }
 
-// wantMembers checks the members of the database name. want is their tags in order of preference,
+// wantMembers checks the members of the named database. want is their tags in order of preference,
 // such as "BCA".
 func (c *testCluster) wantMembers(name, want string) {
 	c.t.Helper()
@@ -118,7 +118,7 @@ func (c *testCluster) rebuild(host string) (join func() error) {
 }
 
 // "node replace" lets an empty node take the tag and the replicas of a lost one. It is refused
-// while the node is running, and may be requested twice. Each step of write adds a document and
+// while the node is running, and may be requested twice. Each step of write() adds a document and
 // stores the previous number of documents as the balance of accounts/1, so the final checks find
 // both lost inserts and a lost update.
 func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
@@ -164,7 +164,7 @@ func TestReplace_RestoresReplicasOfRebuiltNodeRepeatedly(t *testing.T) {
 	})
 }
 
-// members returns the tags of the members of the database name, as node B knows them.
+// members returns the tags of the members of the named database, as node B knows them.
 func (c *testCluster) members(name string) []string {
 	d, _ := c.nodes["b"].Cluster().State().Database(name)
 	return d.Topology.Members

@@ -54,8 +54,7 @@ func (c *testCluster) putAccount(host, id string) {
 	c.mustDo(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
 }
 
-// stopWithUnreplicatedWrite isolates a node, gives it one write that no other node has, and stops
-// it.
+// stopWithUnreplicatedWrite isolates a node, gives it one unreplicated write, and stops it.
 func (c *testCluster) stopWithUnreplicatedWrite(host string) {
 	c.t.Helper()
 	c.network.Cut(host)

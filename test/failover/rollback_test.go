@@ -45,8 +45,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 		{name: "disk snapshot without the latest Raft entry", snapshot: func(c *testCluster) *memfs.FS {
 			disk := copyDisk(c.t, c.nodes["c"].disk)
 			c.mustDo("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
-			// Restart B too. B's count of its starts is then higher than the one that C's
-			// rolled-back disk remembers, and C must accept B nevertheless.
+			// Restart B too. B's start count then exceeds the count recorded on C's rolled-back
+			// disk, and C must accept B nevertheless.
 			c.restartOn("b", c.nodes["b"].disk)
 			c.healAndSettle()
 			return disk

@@ -18,8 +18,8 @@ func countAccounts(t *testing.T, s *client.Session) (int, string, error) {
 	return len(all), stats.NodeTag, err
 }
 
-// wantAccountCountFromNode checks that a query in s finds want accounts, and is served by the node
-// with the tag wantNode.
+// wantAccountCountFromNode checks that a query in s finds the expected number of accounts, and is
+// served by the node with the tag wantNode.
 func wantAccountCountFromNode(t *testing.T, s *client.Session, want int, wantNode string) {
 	t.Helper()
 	if n, node, err := countAccounts(t, s); n != want || node != wantNode || err != nil {

@@ -30,7 +30,7 @@ func (c *testCluster) taskStatus(host, database, name string) job.TaskStatus {
 
 // wantSameTasks checks that all nodes list the same tasks, and that the list contains want. It
 // compares only the part of the responses after the property name HasLeader, because the part
-// before it has the tag of the responding node.
+// before it contains the tag of the responding node.
 func (c *testCluster) wantSameTasks(want string) {
 	c.t.Helper()
 	_, first, _ := strings.Cut(c.mustDo("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
@@ -46,7 +46,7 @@ func (c *testCluster) wantSameTasks(want string) {
 // returns to its preferred node. Holder is the node that has claimed the task. With -v, the test
 // logs how long the takeover took.
 func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
-	// lost is the owner that is cut off, and other a node that stays connected; a is the leader.
+	// Each entry maps the owner to cut off to a node that stays connected. Node a is the leader.
 	for lost, other := range map[string]string{"a": "b", "c": "a"} {
 		synctest.Test(t, func(t *testing.T) {
 			c, tag := newCluster(t), strings.ToUpper(lost)

@@ -29,7 +29,8 @@ func withFixedElectionTimeouts(t *testing.T) *testing.T {
 	return t
 }
 
-// stallWrites blocks a node's writes to all files whose name contains part, until heal is called.
+// stallWrites blocks a node's writes to all files whose name contains the given substring, until
+// heal is called.
 //
 // The storage holds mutexes while it writes, and virtual time does not advance while a goroutine
 // waits for a mutex. The cluster must therefore be idle when stallWrites is called: a pending
@@ -69,7 +70,7 @@ func (c *testCluster) wantLeaderChangeReason(host, want string) {
 }
 
 // propose commits a no-op command to the Raft log, through the given node: it sets the URL that
-// node C already has. It fails if that takes longer than within.
+// node C already has. It fails if that exceeds the given timeout.
 func (c *testCluster) propose(host string, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
@@ -90,10 +91,9 @@ func (c *testCluster) save(id string, document any) (time.Duration, error) {
 }
 
 // Each case stalls the writes of the leader A to some of its files: all files, the files of the
-// Raft log (System), or the files of the databases. Except in the idle case, the function work then
-// starts a write that hangs. A hands over its leadership, unless it is blocked in a write to the
-// Raft log, in which case the others elect a new leader. A must not lead again until its disk
-// recovers.
+// Raft log (System), or the files of the databases. Except in the idle case, work() then starts a
+// write that hangs. A hands over its leadership, unless it is blocked in a write to the Raft log,
+// in which case the others elect a new leader. A must not lead again until its disk recovers.
 func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 	run := func(name, stalledPathPart, wantReason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,7 @@ type faultyConn struct {
 	net.Conn
 	isSilent func() bool
 	closed   chan struct{}
-	// signalClosed closes the channel closed, which ends a blocked Read. It may be called
+	// signalClosed closes faultyConn.closed, which ends a blocked Read. It may be called
 	// repeatedly.
 	signalClosed func()
 }

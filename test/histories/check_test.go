@@ -45,8 +45,8 @@ func parseHistory(text string) (history []histories.Op) {
 	return history
 }
 
-// newAnomalyCheck returns a function that runs check on a history, and compares the kinds of the
-// anomalies with the comma-separated list want.
+// newAnomalyCheck returns a function that runs the given checker on a history, and compares the
+// kinds of the anomalies with the comma-separated list want.
 func newAnomalyCheck(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(want, history string) {
 	t.Helper()
 	return func(want, history string) {

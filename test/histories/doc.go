@@ -2,7 +2,7 @@
 // docs/isolation.md.
 //
 // A history is a list of operations (Op, in history.go). A workload is a pattern of operations,
-// modeled on those of Jepsen, and each kind has a checker:
+// modeled on Jepsen's, and each kind has a checker:
 //   - registers.go: reads and compare-and-swap writes of single values, checked for linearizability
 //     with Porcupine. test/simulation uses this checker too.
 //   - lists.go: transactions that read lists and append to them, checked by test/isolation.

@@ -26,8 +26,8 @@ const (
 const never = time.Duration(math.MaxInt64)
 
 // Op is one operation or transaction, as its client saw it. Reads, Lists and Writes hold, by key,
-// the numbers that it read, the lists that it read, and the numbers that it wrote. Each checker
-// defines their exact meaning.
+// the numbers read, the lists read, and the numbers written. Each checker defines their exact
+// meaning.
 type Op struct {
 	Client string
 	Node   string

@@ -16,8 +16,8 @@ import (
 // workload defines what several concurrent clients do, and how their history is checked.
 type workload struct {
 	name string
-	// step is the action that each client repeats. The action read reads all keys of a key group,
-	// for the final check.
+	// step is the action that each client repeats. workload.read reads all keys of a key group, for
+	// the final check.
 	step, read      action
 	check           func([]histories.Op) []histories.Anomaly
 	survivesLoss    bool          // acknowledged writes must survive the permanent loss of one node

@@ -26,8 +26,8 @@ func (h *harness) newClusterWideSession() *clusterWideSession {
 	return &clusterWideSession{h: h, documents: map[string]*clusterWideDocument{}}
 }
 
-// request sends a request to the database "lists", with the JSON of in as its body, and decodes the
-// response into out. It returns the response status, or 0 if there was no response.
+// request sends a request to the database "lists", with the argument "in" as its JSON body, and
+// decodes the response into "out". It returns the response status, or 0 if there was no response.
 func (s *clusterWideSession) request(method, path string, in, out any) int {
 	s.h.t.Helper()
 	body, err := json.Marshal(in)
@@ -79,8 +79,8 @@ func (s *clusterWideSession) put(id string, vector *string, document any) {
 	s.commands = append(s.commands, map[string]any{"Type": "PUT", "Id": id, "OriginalChangeVector": vector, "Document": document})
 }
 
-// addFailingCommand makes the next save fail. It adds a compare-exchange command that expects a key
-// that does not exist to have been written at the Raft index 7.
+// addFailingCommand makes the next save fail. It adds a compare-exchange command that expects Raft
+// index 7 for a nonexistent key.
 func (s *clusterWideSession) addFailingCommand() {
 	s.commands = append(s.commands, map[string]any{"Type": "CompareExchangePUT", "Id": "none", "Index": 7, "Document": map[string]any{"Object": 1}})
 }

@@ -89,9 +89,9 @@ func (c *checker) findAcyclic() []bool {
 	return acyclic
 }
 
-// classifyCycle searches for a path that closes a cycle with the edge e, which starts at the
-// transaction with the index source. It returns the kind of anomaly, and the path from e.to back to
-// source, which is nil if there is none.
+// classifyCycle searches for a path that closes a cycle with the edge e, which starts at
+// c.txns[source]. It returns the kind of anomaly, and the path from e.to back to source, which is
+// nil if there is none.
 //
 // The kinds of edge in a cycle determine the anomaly, so the search allows as few kinds as possible
 // at first:

@@ -108,7 +108,7 @@ func (h *harness) begin(name string) *openTxn {
 	return tx
 }
 
-// isSet reports whether the list key is stored as a set, that is, as one document per element
+// isSet reports whether the named list is stored as a set, that is, as one document per element
 // rather than as a single document. A transaction can append to a set without reading it. Keys that
 // start with isolation.SetPrefix are always sets. In the mode singleRequest all lists are sets,
 // because one request cannot both load a document and save it.
@@ -116,7 +116,7 @@ func (h *harness) isSet(key string) bool {
 	return h.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
 
-// collectionName returns the collection whose documents are the elements of the list key, if that
+// collectionName returns the collection whose documents are the elements of the named list, if that
 // list is stored as a set.
 func collectionName(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
 
@@ -185,7 +185,7 @@ func (tx *openTxn) valuesInWriteOrder(s *client.Session, rows []*item) (values [
 // after "RAFT:".
 var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
-// append adds value to the list key, as a change that commit saves.
+// append adds value to the named list, as a change that commit saves.
 func (tx *openTxn) append(key string, value int) {
 	tx.h.t.Helper()
 	if !tx.h.isSet(key) && !slices.ContainsFunc(tx.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
@@ -241,7 +241,7 @@ func (tx *openTxn) commit() bool {
 
 // commitFailing commits the transaction together with a command that the server rejects, and checks
 // that the commit fails. It adds such a command to both tx.session and tx.clusterWide; commit saves
-// only the one of the two that the mode uses.
+// only the one that the mode uses.
 func (tx *openTxn) commitFailing() {
 	tx.h.t.Helper()
 	tx.clusterWide.addFailingCommand()

@@ -156,7 +156,7 @@ func (tx *transaction) set(key string, value int) *transaction {
 	return tx
 }
 
-// setToOtherPlusOne sets the document key to the value of the document other, plus one.
+// setToOtherPlusOne sets the first document to the value of the second, plus one.
 func (tx *transaction) setToOtherPlusOne(key, other string) *transaction {
 	if tx.session != nil {
 		return tx.set(key, tx.get(other).Value+1)

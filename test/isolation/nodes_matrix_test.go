@@ -159,8 +159,8 @@ func (c *cell) seesYWithoutX(write func()) bool {
 	}
 	// Replication sends only the newest version of a document. While B is cut off, x changes again,
 	// after filler documents of twice the size of a replication batch. B is then allowed to receive
-	// only 11/8 of a batch's size, so it gets the first batch, which has y but not x, and no second
-	// one.
+	// only 11/8 of a batch's size, so it gets the first batch, which contains y but not x, and no
+	// second one.
 	const batchBytes, pieces = 2 << 20, 8
 	c.cutReplication()
 	c.Break(nodes.Replication)

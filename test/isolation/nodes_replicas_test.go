@@ -13,7 +13,7 @@ func mustDo(t *testing.T, c *nodes.Cluster, node int, request string, body any) 
 	}
 }
 
-// wantValueOne checks that a node has the document id, and that its Value is 1.
+// wantValueOne checks that a node has the given document, and that its Value is 1.
 func wantValueOne(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	if docs, err := c.Load(t.Context(), node, id); err != nil || docs[0].Value != 1 {
@@ -35,7 +35,7 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 
 // A new replica must have the writes of all members before it is promoted. Nodes A and B each write
 // a document whose ID is the node's tag. C is cut off from B, so it gets B's write only through A.
-// A member sends its own writes before it relays those of other nodes, so having all of A's own
+// A member sends its own writes before it relays other nodes' writes, so having all of A's own
 // writes is not enough.
 //
 // A replica refuses cluster-wide loads until it is a member, so the test uses such a load to detect

@@ -29,7 +29,7 @@ type rapidSource struct{ *rapid.T }
 func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "random choice") }
 
 // action is a command together with its effect on the model. apply is called after the command has
-// run, and may inspect its result. It returns errMustFail if the command must have been rejected,
+// run, and may inspect its result. It returns errMustFail if the command should have been rejected,
 // and another error if the result is wrong. In both cases its changes to the model are discarded.
 type action struct {
 	description string
@@ -430,8 +430,8 @@ const minute = timeseries.Instant(60_000)
 
 // seriesStart is the earliest timestamp of the drawn time series entries. It is exactly on the
 // hour, and about four hours before the generator's clock starts. The entries span 400 minutes, so
-// the time series policies (see levels) meet both entries that are past their retention and rollup
-// frames that have not ended yet.
+// the time series policies (see levels) encounter both entries that are past their retention and
+// rollup frames that have not ended yet.
 const seriesStart = timeseries.Instant(1_699_984_800_000)
 
 func (g *generator) timestamp() timeseries.Instant {

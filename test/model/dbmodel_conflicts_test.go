@@ -16,7 +16,7 @@ import (
 // remoteKey identifies the writes of one other replica to one document.
 type remoteKey struct{ key, replica string }
 
-// modelConflict is a document in conflict. The field named document holds the text of the local
+// modelConflict is a document in conflict. modelConflict.document holds the text of the local
 // version, and the extensions, which survive the conflict.
 type modelConflict struct {
 	document *modelDocument

@@ -29,7 +29,7 @@ type dumper struct {
 }
 
 // dumpDatabase returns the contents in the same form as dbModel.dump. If withEtags is true, the
-// dump also has etags and change vectors, so it distinguishes databases that were written
+// dump also includes etags and change vectors, so it distinguishes databases that were written
 // differently.
 func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withEtags bool) (string, error) {
 	dump := &dumper{store: store, tx: tx, withEtags: withEtags, verified: map[blob.Hash]bool{}}
@@ -85,7 +85,7 @@ func (dump *dumper) document(id string) error {
 	return dump.extensions(id, doc.Extensions.Attachments)
 }
 
-// extensions dumps the attachments, counters and time series of the document id. attachments is the
+// extensions dumps the attachments, counters and time series of a document. attachments is the
 // document's encoded list of its attachments.
 func (dump *dumper) extensions(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
@@ -266,15 +266,15 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 	}
 }
 
-// leftoverNameParts holds substrings of the names of the trees and tables that may still have
-// entries after all documents and revisions are deleted: deletion markers, counts, state and
-// trained dictionaries.
+// leftoverNameParts matches, by substring, the trees and tables that may still have entries after
+// all documents and revisions are deleted: deletion markers, counts, state and trained
+// dictionaries.
 var leftoverNameParts = []string{
 	"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state",
 }
 
-// wantNothingLeft checks that all trees and tables are empty, except for those that
-// leftoverNameParts names.
+// wantNothingLeft checks that every tree and table is empty, unless its name matches
+// leftoverNameParts.
 func wantNothingLeft(t rapid.TB, db *database.DB) {
 	t.Helper()
 	db.WaitCleaned()

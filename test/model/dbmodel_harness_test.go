@@ -299,8 +299,7 @@ func (h *harness) deleteAll() {
 // model. This holds under any settings, across restarts and compactions, and for readers of old
 // snapshots.
 //
-// In the map that is passed to t.Repeat, the key "" marks the check that rapid runs after every
-// step. On a failure, rapid prints how to reproduce it.
+// On a failure, rapid prints how to reproduce it.
 func TestDatabase_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
@@ -312,6 +311,7 @@ func TestDatabase_MatchesModel(t *testing.T) {
 		h.open()
 		defer func() { h.must("close", h.db.Close()) }()
 		h.setPolicy()
+		// rapid runs the function with the key "" after every step.
 		t.Repeat(map[string]func(*rapid.T){"step": func(*rapid.T) { h.step() }, "": func(*rapid.T) { h.check() }})
 		h.leases = nil
 		h.deleteAll()

@@ -18,7 +18,7 @@ import (
 // each action. The database's own clock barely moves, so that the leases of snapshots do not
 // expire.
 
-// scheduleKeys has the metadata property of each schedule.
+// scheduleKeys holds the metadata property of each schedule.
 var scheduleKeys = map[docstore.Schedule]string{docstore.Expiration: "@expires", docstore.Refresh: "@refresh"}
 
 // advanceClock moves the generator's clock forward.

@@ -36,7 +36,7 @@ type dbModel struct {
 	noConflictRevisions   bool // conflicting versions do not become revisions
 }
 
-// modelDocument is a document with its extensions.
+// modelDocument is a document with its extensions: attachments, counters and time series.
 type modelDocument struct {
 	id, collection, text string
 	attachments          map[string]modelAttachment // by lower-case name
@@ -140,7 +140,7 @@ func (d *modelDocument) revision() modelRevision {
 	return r
 }
 
-// hasRevision reports whether a revision of the document key saves the state with the given
+// hasRevision reports whether a revision of the given document saves the state with the given
 // modelDocument.version.
 func (m *dbModel) hasRevision(key string, version int) bool {
 	return slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == version })
@@ -263,7 +263,7 @@ func (m *dbModel) dump() string {
 }
 
 // dump returns the document as text. In the text, "revised" is the flag HasRevisions, and "saved"
-// is the argument saved: whether the document's newest revision is its current state.
+// shows whether the document's newest revision is its current state.
 func (d *modelDocument) dump(saved bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.hasRevisions, saved, d.text)

@@ -1,9 +1,9 @@
 // Package model tests a whole database against a simple model in memory.
 //
 // The tests apply a history, that is, a sequence of random operations, to both, and compare their
-// contents. The operations cover documents, their extensions, conflicts, expiration, rollups,
-// export and import. Such histories also run with power cuts (dbmodel_crash_test.go) and under
-// different storage options (dbmodel_same_answer_test.go).
+// contents. The operations cover documents, their extensions (such as counters), conflicts,
+// expiration, rollups, export and import. Such histories also run with power cuts
+// (dbmodel_crash_test.go) and under different storage options (dbmodel_same_answer_test.go).
 //
 // The contents are compared as dumps. In this package, a dump is a text with one line per item
 // (dbmodel_dump_test.go), not an export file. The key of a document is its ID in lower case.

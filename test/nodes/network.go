@@ -74,7 +74,7 @@ type network struct {
 	changed sync.Cond
 	cuts    []Cut
 	open    map[net.Conn]string // service name of each accepted connection that is still open
-	nodes   map[string]int      // node numbers, by the address of their proxy
+	nodes   map[string]int      // node indexes, by the address of their proxy
 	closed  bool
 }
 

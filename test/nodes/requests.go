@@ -35,8 +35,8 @@ func Status(err error) int {
 }
 
 // Do sends a request such as "GET /cluster/topology" to one node. A path without a leading slash is
-// relative to the database. in is encoded as the request body, and the response is decoded into
-// out; both may be nil.
+// relative to the database. The argument "in" is encoded as the request body, and the response is
+// decoded into "out"; both may be nil.
 //
 // The request bypasses the node's proxy, so no Cut or Break affects it. Do returns ErrDown if the
 // node is down, and a *StatusError for a status of 400 or more.

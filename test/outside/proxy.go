@@ -26,20 +26,19 @@ type Proxy struct {
 // the zero Cut breaks none.
 //
 // A turn is one request or one response, that is, a run of traffic in one direction. The proxy
-// reads the traffic in chunks. The field Turn breaks the connection at the first chunk of the turn
-// with that number, and the field Bytes at the chunk that brings the total to that many bytes. In
-// both cases, only the first half of that chunk is forwarded. Both fields count from 1, starting at
-// the call of SetCut.
+// reads the traffic in chunks. Cut.Turn breaks the connection at the first chunk of that turn, and
+// Cut.Bytes at the chunk that brings the total to that many bytes. In both cases, only the first
+// half of that chunk is forwarded. Both fields count from 1, starting at the call of SetCut.
 type Cut struct {
 	Turn, Bytes int
-	// After, if not empty, is a text to look for in requests. The first request that contains it
+	// After, if not empty, is a string to look for in requests. The first request that contains it
 	// reaches the server, but its response is dropped.
 	After    string
 	Silently bool // Silently keeps the broken connection open and forwards nothing more, instead of closing it.
 }
 
-// NewProxy starts a proxy that forwards to the address server. The proxy listens until the test
-// ends.
+// NewProxy starts a proxy that forwards to the given server address. The proxy listens until the
+// test ends.
 func NewProxy(t *testing.T, server string) *Proxy {
 	t.Helper()
 	l := Listen(t)

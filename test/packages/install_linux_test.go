@@ -55,7 +55,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	stop()
 	stop = readService(t, root, debianUnit).start(t)
 	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
-	// The response for the root path has the version that the Studio shows.
+	// The response for the root path contains the version that the Studio shows.
 	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
 	plainUser.wantShopData(t)
 	stop()

@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 // processes. setUpNetworkNamespace then brings up the loopback interface.
 func setUpNetworkNamespace() error {
 	if addresses, err := net.InterfaceAddrs(); err != nil || len(addresses) > 0 {
-		return fmt.Errorf("these tests need an empty network namespace, but there are the addresses %v (%w)", addresses, err)
+		return fmt.Errorf("these tests need an empty network namespace, but found addresses %v (%w)", addresses, err)
 	}
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
 	if err != nil {

@@ -13,15 +13,14 @@ import (
 	"time"
 )
 
-// service is a systemd unit that is installed under the root directory root. keys maps each key of
-// the unit file, such as ExecStart, to its values, of which there are several if the key is
-// repeated.
+// service is a systemd unit that is installed under service.root. service.keys maps each key of the
+// unit file, such as ExecStart, to its values, of which there are several if the key is repeated.
 type service struct {
 	root string
 	keys map[string][]string
 }
 
-// readService parses a unit file. name is the file's path within the root directory root.
+// readService parses a unit file. name is the file's path within the given root directory.
 func readService(t *testing.T, root, name string) service {
 	t.Helper()
 	s := service{root, map[string][]string{}}

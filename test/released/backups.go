@@ -34,9 +34,8 @@ type recordedBackup struct {
 
 // backupChanges holds three stages of writes, each write of the form "METHOD PATH BODY". The first
 // stage is followed by the full backups, and the second by incremental backups. The third reaches a
-// snapshot task's directory only through its continuous log, which is the journal records that the
-// task copies there after each commit. It reaches a logical task's directory through another
-// incremental backup.
+// snapshot task's directory only through its continuous log: the journal records copied there after
+// each commit. It reaches a logical task's directory through another incremental backup.
 //
 // The encrypted database, whose pages do not compress, gets only the first write of each stage,
 // which keeps the archive small.

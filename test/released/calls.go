@@ -101,8 +101,8 @@ func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
 	shape := responseShape(body, shapeDepthMax)
-	// The shape of the response that describes all routes (the OpenAPI document) is too large. Its
-	// first three levels have the paths and methods.
+	// The shape of the OpenAPI document is too large. Its first three levels contain the paths and
+	// methods.
 	if len(shape) > shapeBytesMax {
 		shape = responseShape(body, 3)
 	} else if volatileRoute.MatchString(text) {

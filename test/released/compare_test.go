@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// diffChecker returns a function that calls diffFunc with the JSON values before and after, and
-// checks the result. want is a substring of the expected description of the difference, or empty if
+// diffChecker returns a function that calls diffFunc with an old and a new JSON value, and checks
+// the result. want is a substring of the expected description of the difference, or empty if
 // diffFunc should find none.
 func diffChecker(t *testing.T, diffFunc func(location string, want, got json.RawMessage) string) func(before, after, want string) {
 	t.Helper()

@@ -83,7 +83,7 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 	for _, line := range unrecordedFormats(current, recorded) {
 		t.Errorf("no recorded release has data of this format: %s\n"+
 			"Record one, and commit it: go run ./test/released/record NAME\n"+
-			"If only the constant or its package got another name, change the name in test/released/testdata/*/formats.txt instead.", line)
+			"If only the constant or its package was renamed, change the name in test/released/testdata/*/formats.txt instead.", line)
 	}
 }
 

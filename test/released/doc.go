@@ -24,8 +24,8 @@
 // where NAME is the name of the release or its commit. Also record one whenever you raise the
 // version of a format (formats.go).
 //
-// testdata/backups has small backups of each kind, with the expected contents of their restores.
-// When you change the backup format, add backups in the new format:
+// testdata/backups contains small backups of each kind, with the expected contents of their
+// restores. When you change the backup format, add backups in the new format:
 //
 //	go run ./test/released/record -backups NAME
 //

@@ -108,7 +108,7 @@ func unpack(archive, dir string) error {
 
 func unpackEntry(r io.Reader, header *tar.Header, dir string) error {
 	if !filepath.IsLocal(header.Name) {
-		return fmt.Errorf("%q leads out of the archive", header.Name)
+		return fmt.Errorf("archive entry %q escapes the target directory", header.Name)
 	}
 	name := filepath.Join(dir, filepath.FromSlash(header.Name))
 	if header.FileInfo().IsDir() {

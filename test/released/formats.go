@@ -57,8 +57,7 @@ func isFormatConstant(name string, kind token.Token) bool {
 
 // unrecordedFormats returns the lines of current for which no release has recorded data. Both
 // arguments hold lines from listFormats. The first version of a new format needs no recording yet,
-// so a constant whose name is in no recording is not returned if it is version 1 or holds magic
-// bytes.
+// so a constant that was never recorded is skipped if it is version 1 or holds magic bytes.
 func unrecordedFormats(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {

@@ -101,7 +101,7 @@ func databaseRequests(s *server, database string, queries []query) ([]string, er
 }
 
 // metadata is the part of a document's metadata from which its requests are derived: its ID, its
-// collection, and the extensions that it has.
+// collection, and its extensions (such as attachments).
 type metadata struct {
 	ID          string                  `json:"@id"`
 	Collection  string                  `json:"@collection"`

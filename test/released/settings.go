@@ -39,8 +39,8 @@ func fetchSettings(s *server) ([]effectiveSetting, error) {
 	return response.Settings, err
 }
 
-// checkSettingsCovered returns an error that lists the settings of the binary that settings.txt
-// does not cover.
+// checkSettingsCovered returns an error listing any of the binary's settings missing from
+// settings.txt.
 func checkSettingsCovered(binary, testdata, dataDir string) error {
 	s, err := start(binary, dataDir)
 	if err != nil {

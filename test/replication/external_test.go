@@ -12,8 +12,7 @@ import (
 
 // Two servers replicate to each other, and neither may echo a change, that is, send it back to the
 // server that it came from. B replicates to A through a proxy that counts bytes, so an echo of A's
-// large document would show in that count. The call of SetCut cuts nothing, and only reads the
-// count.
+// large document would show in that count.
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
@@ -29,6 +28,7 @@ func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	b.awaitValue(large, "large")
 	b.put("b", "marker")
 	a.awaitValue("b", "marker")
+	// An empty Cut breaks nothing; this call only reads the byte count.
 	if _, bytes := proxyToA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
 		t.Errorf("%d bytes passed from B to A, want less than a tenth of the document (no echo)", bytes)
 	}

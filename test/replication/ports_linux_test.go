@@ -67,7 +67,7 @@ func (s *server) listedPorts() (ports []string) {
 			must(s.t, resp.Body.Close())
 			ports = append(ports, addressPort(info.URL))
 		default:
-			s.t.Fatalf("the manual calls %s open, and this test knows no such port", setting)
+			s.t.Fatalf("the manual lists %s as open, but this test does not know that port", setting)
 		}
 	}
 	return ports

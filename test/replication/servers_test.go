@@ -200,7 +200,7 @@ func (s *server) wantAbsent(ids ...string) {
 	}
 }
 
-// awaitStatus waits until the output of "replication list", which has the status of each
+// awaitStatus waits until the output of "replication list", which contains the status of each
 // replication task as JSON, contains all parts. In that output, Items is the number of changes that
 // the destination lacks.
 func (s *server) awaitStatus(parts ...string) {

@@ -39,9 +39,9 @@ func BenchmarkRun(b *testing.B) {
 	b.ReportMetric(float64(documents), "documents")
 }
 
-// BenchmarkRun_Belongings salvages 100 documents whose data is almost entirely in extensions:
+// BenchmarkRun_Extensions salvages 100 documents whose data is almost entirely in extensions:
 // attachments, counters and time series.
-func BenchmarkRun_Belongings(b *testing.B) {
+func BenchmarkRun_Extensions(b *testing.B) {
 	const documents = 100
 	dir := b.TempDir()
 	salvagetest.BuildBulkExtensions(b, vfs.OS(), dir+"/db", documents)

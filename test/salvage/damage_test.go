@@ -134,8 +134,7 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 }
 
 // The data file is truncated at a random offset, with or without trailing garbage, or to zero
-// length. All pages from the cut onward count as corrupted; 1<<14 is beyond the end of these
-// databases.
+// length. All pages from the cut onward count as corrupted.
 func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
@@ -157,7 +156,7 @@ func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 		got := runSalvage(t, db.Disk)
 		got.wantNothingInvented(t, db)
 		corrupted := map[page.No]bool{}
-		for no := page.No(size / page.SizeBytes); no < 1<<14; no++ {
+		for no := page.No(size / page.SizeBytes); no < 1<<14; no++ { // 1<<14 is past the last page
 			corrupted[no] = true
 		}
 		got.wantIntactRecovered(t, db, corrupted)

@@ -27,9 +27,8 @@ func salvageFixture(t testing.TB, fixture *salvagetest.Fixture, shape salvagetes
 	return runSalvage(t, fixture.Disk, overrides...)
 }
 
-// Importing the dump of live documents that salvage writes for an intact database yields the same
-// database, with all extensions. The dump of possibly deleted documents only has to import without
-// errors.
+// Salvaging an intact database and importing the dump of live documents yields the same database,
+// with all extensions. The dump of possibly deleted documents only has to import without errors.
 func TestRun_RecoversExtensions(t *testing.T) {
 	tiertest.Medium(t)
 	for seed := range uint64(numRounds(t, 16, 2)) {

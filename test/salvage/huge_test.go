@@ -74,15 +74,15 @@ func hugeBody(n int, seed byte) []byte {
 	return append(text, `"}`...)
 }
 
-// hugeRun returns an overflow run for the page number at, which holds doc as the i-th document. The
-// IDs are "a", "b" and so on.
+// hugeRun returns an overflow run that starts at the given page and holds doc as the i-th document.
+// The IDs are "a", "b" and so on.
 func hugeRun(at page.No, i int, doc jsondoc.Doc) []byte {
 	id := string(rune('a' + i))
 	return newOverflowRun(at, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(i+1), doc)...))
 }
 
 // newOverflowRun returns an overflow run, the consecutive pages that hold one large value, with a
-// valid checksum. Its first page has the number at.
+// valid checksum. It starts at the given page.
 func newOverflowRun(at page.No, value []byte) []byte {
 	run := make([]byte, page.RunLenForValue(len(value))*page.SizeBytes)
 	page.Init(run, at, page.Overflow)

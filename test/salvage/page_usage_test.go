@@ -33,15 +33,15 @@ type journalChange struct {
 	payload []byte
 }
 
-// newPageChange returns the change that writes run, a page or an overflow run, to a place that was
-// free. The change belongs to the transaction that the page header names.
+// newPageChange returns the change that writes a page or an overflow run to free space. The change
+// belongs to the transaction that the page header names.
 func newPageChange(run []byte) journalChange {
 	clear(page.MAC(run))
 	return journalChange{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
 }
 
-// salvagePages salvages a data file of 64 pages that holds only the pages and overflow runs in
-// stored, and a journal with the given changes. There are no header files.
+// salvagePages salvages a data file of 64 pages that holds only the given pages and overflow runs,
+// and a journal with the given changes. There are no header files.
 func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashTracking())
@@ -60,8 +60,8 @@ func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageRe
 	return runSalvage(t, disk)
 }
 
-// longRun returns an overflow run of four pages that holds the document id. It starts at page no,
-// and was written by transaction tx.
+// longRun returns an overflow run of four pages that holds the given document. It starts at the
+// given page, and was written by transaction tx.
 func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{"t":"` + strings.Repeat("long ", 5000) + `"}`))

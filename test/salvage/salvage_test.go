@@ -224,12 +224,12 @@ func TestRun_RecoversAllOnIntactPages(t *testing.T) {
 	}
 }
 
-// corruptAndSalvage builds a database from the seed, destroys the given share of its pages and
+// corruptAndSalvage builds a database from the seed, destroys the given fraction of its pages and
 // perhaps other files, and checks the result of salvaging it.
-func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.Database, salvageResult) {
+func corruptAndSalvage(t *testing.T, seed uint64, fraction float64) (*salvagetest.Database, salvageResult) {
 	t.Helper()
 	db := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 200 + int(seed%7)*60, IDs: 150, HugePerThousand: int(seed%4) * 4})
-	corrupted := db.CorruptPages(seed, share)
+	corrupted := db.CorruptPages(seed, fraction)
 	corruptOtherFiles(db, seed)
 	got := runSalvage(t, db.Disk)
 	got.wantNothingInvented(t, db)
@@ -239,7 +239,7 @@ func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.D
 		t.Errorf("seed %d: the report finds no damage, although pages of live documents were destroyed", seed)
 	}
 	if t.Failed() {
-		t.Fatalf("seed %d, share %v, %d pages corrupted", seed, share, len(corrupted))
+		t.Fatalf("seed %d, fraction %v, %d pages corrupted", seed, fraction, len(corrupted))
 	}
 	return db, got
 }

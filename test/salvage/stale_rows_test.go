@@ -44,8 +44,8 @@ func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 
 // counterGroupRow returns a row with a group of document d's counters. A document's counters are
 // split into groups by name, and this group covers the names from firstName onward. names lists the
-// counters, separated by spaces, and values has their values in the same order. A negative value
-// marks a deleted counter.
+// counters, separated by spaces, and the remaining arguments are their values, in order. A negative
+// value marks a deleted counter.
 func counterGroupRow(firstName string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {

@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// backupProposals lists functions that build the commands that concern backups, or return nil to
-// propose nothing. Their parameter name is the name of the checked database. The list is separate
-// from the variable proposals (cluster_actions_test.go), because in a single list each command
-// would come up in too few seeds.
+// backupProposals lists functions that build backup commands, or return nil to propose nothing.
+// Their second argument names the checked database. The list is separate from the variable
+// proposals (cluster_actions_test.go), because in a single list each command would come up in too
+// few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
 	nextBackupCommand,
 	nextServerWideBackupCommand,

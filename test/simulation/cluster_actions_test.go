@@ -58,9 +58,9 @@ func putInClusterTransaction(c *client) error {
 	return err
 }
 
-// proposals has a function for each type of command that an operator can issue. A function returns
-// nil if it has nothing to propose. Most of the commands target the side database with the given
-// name, so that they cannot disturb the checked database.
+// proposals holds a function for each type of command that an operator can issue. A function
+// returns nil if it has nothing to propose. Most of the commands target the side database with the
+// given name, so that they cannot disturb the checked database.
 //
 // The compare-exchange values with the prefix "short/" expire 10 seconds into the run, whose clock
 // starts on January 1, 2000.

@@ -318,8 +318,8 @@ func (sim *simulation) formCluster(size int) {
 	})
 }
 
-// waitUntil polls describeProblem until it returns "". If that takes longer than limit, it fails
-// the seed with the last result.
+// waitUntil polls describeProblem until it returns "". If that takes longer than the time limit, it
+// fails the seed with the last result.
 func (sim *simulation) waitUntil(description string, limit time.Duration, describeProblem func() string) {
 	sim.t.Helper()
 	for end := time.Now().Add(limit); ; {

@@ -28,7 +28,7 @@ const replicationTime = 150 * time.Millisecond
 // reconnectTime is long enough for replication to resume after a link has healed.
 const reconnectTime = 7 * time.Second
 
-// divergenceEvents returns the events that every plan has: one of divergenceActions for every three
+// divergenceEvents returns the events common to all plans: one of divergenceActions for every three
 // seconds of the plan, and divergenceFault twice. Their numbers start at firstNumber.
 func divergenceEvents(seed uint64, p plan, firstNumber int) (events []event) {
 	r := rand.New(rand.NewPCG(seed, 10))

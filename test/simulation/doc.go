@@ -37,9 +37,9 @@
 //     transactions. Each transaction must be complete or absent, and atomic guards must still
 //     detect conflicting writes.
 //   - rollback (rollback_test.go): a node gets an old snapshot of its disk, an old copy of its
-//     folder Databases, or no such folder, and accepts writes before it reaches a peer. Only writes
-//     that the rollback has undone, and that had reached no other node, may be lost. This stage
-//     needs two replicas.
+//     folder Databases, or no such folder, and accepts writes before it reaches a peer. A write may
+//     be lost only if the rollback undid it before it reached another node. This stage needs two
+//     replicas.
 //   - recovery (ledger_test.go): all nodes but one are destroyed, and the cluster is recovered from
 //     the survivor. Atomic guards must still work, and each cluster-wide transaction that is
 //     acknowledged afterwards must be applied. This stage needs two nodes.
@@ -53,6 +53,5 @@
 //
 // Each seed runs in its own process, on one CPU. A seed is repeatable only if the Go runtime is
 // deterministic too, so "make simulation" builds the tests with a patched runtime, from the overlay
-// that the program in the directory "repeatable" writes. Without the overlay, a seed fixes the plan
-// but not the execution.
+// written by ./repeatable. Without the overlay, a seed fixes the plan but not the execution.
 package simulation

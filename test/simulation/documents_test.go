@@ -223,7 +223,7 @@ func cleanTombstones(c *client) error {
 	return err
 }
 
-// removeRevisions removes some of the revisions that the client's node has of a shared document.
+// removeRevisions removes some of a shared document's revisions on the client's node.
 func removeRevisions(c *client) error {
 	id := fmt.Sprint(sharedPrefixes[c.rand.IntN(len(sharedPrefixes))], c.rand.IntN(sharedCount))
 	return c.runCommand(&database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})

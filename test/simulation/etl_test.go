@@ -191,7 +191,7 @@ func (sim *simulation) describeETLMismatch(proc *process) string {
 		return err.Error()
 	}
 	if len(latest) > 0 {
-		return fmt.Sprintf("the deletes of %q were missed", sortedKeys(latest))
+		return fmt.Sprintf("missed the deletes of %q", sortedKeys(latest))
 	}
 	return ""
 }

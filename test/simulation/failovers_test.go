@@ -216,7 +216,7 @@ func TestFailovers(t *testing.T) {
 		numInTime, _ := slices.BinarySearch(gaps, gapMax+1)
 		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v",
 			len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-numInTime, gapMax)
-		t.Logf("%d documents delivered, %d of them again as they were not confirmed", items, repeats)
+		t.Logf("%d documents delivered, %d of them redeliveries of unconfirmed versions", items, repeats)
 	}
 }
 

@@ -14,16 +14,16 @@ const hiLoPrefix = "orders"
 // rangeSize is the size of a client's first range.
 const rangeSize = 32
 
-// hiLoRange is a range that a client holds. The range ends at high, and the client has used the
-// numbers up to last.
+// hiLoRange is a range that a client holds. The range ends at hiLoRange.high, and the client has
+// used the numbers up to hiLoRange.last.
 type hiLoRange struct {
 	prefix     string
 	last, high int64
 }
 
-// takeRange takes a HiLo range for an ID prefix, and uses count of its numbers. It checks that no
-// client has had one of the resulting IDs before. As in the official clients, an ID ends in a
-// suffix that the server chooses for the range, which is normally the node's tag.
+// takeRange takes a HiLo range for an ID prefix, and uses the given count of its numbers. It checks
+// that no client has had one of the resulting IDs before. As in the official clients, an ID ends in
+// a suffix that the server chooses for the range, which is normally the node's tag.
 func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	if c.db == nil {
 		return hiLoRange{}, errSkipped

@@ -53,7 +53,7 @@ func (s session) load(id string) (version int, vector string) {
 }
 
 // commit runs a transaction, and reports whether it was acknowledged. It returns false for a
-// concurrency conflict. loadedVectors has the change vector that the client loaded for each
+// concurrency conflict. loadedVectors holds the change vector that the client loaded for each
 // document in cmd, or "" for a new document.
 func (s session) commit(cmd values.Transaction, loadedVectors ...string) bool {
 	cmd.Name = s.database
@@ -70,9 +70,9 @@ func ledgerWrite(id string, version int) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Document: fmt.Appendf(nil, `{"v":%d,"@metadata":{"@collection":"Ledger"}}`, version)}
 }
 
-// save writes the document id with the number version in its field v. loadedVector is the change
-// vector that the client has loaded, or empty to create the document. save reports whether the
-// write was acknowledged, and if so checks that it was applied.
+// save writes a document with the given version in its field v. loadedVector is the change vector
+// that the client has loaded, or empty to create the document. save reports whether the write was
+// acknowledged, and if so checks that it was applied.
 func (s session) save(id string, version int, loadedVector string) bool {
 	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, loadedVector) {
 		return false
@@ -155,7 +155,7 @@ func (s session) checkGuards(id string) {
 		}
 	}
 	if s.save(id, version+300, initialVector) {
-		s.sim.reportViolation(brokenGuard, "%s of %s was saved over a version that it no longer has", id, s.database)
+		s.sim.reportViolation(brokenGuard, "%s of %s was saved with a stale change vector", id, s.database)
 	}
 }
 

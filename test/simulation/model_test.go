@@ -12,8 +12,8 @@ import (
 type model struct {
 	mu sync.Mutex // guards the fields below
 	// items holds the tracked items. A key is "document ID", "attachment ID NAME", or "entry ID
-	// NUMBER" for the time series entry that the action with that number has appended. The value of
-	// an item is the document's field v, the entry's value, or empty for an attachment.
+	// NUMBER" for the time series entry appended by action NUMBER. The value of an item is the
+	// document's field v, the entry's value, or empty for an attachment.
 	items map[string]*trackedItem
 	order []string // keys of items, in the order in which their writes began
 	// counters holds the bounds of the counter "likes", by document ID.
@@ -105,7 +105,7 @@ func (m *model) trackDelete(item *trackedItem, run func() error) error {
 	return err
 }
 
-// trackIncrement calls run to add n to the counter of the document key, and updates the counter's
+// trackIncrement calls run to add n to the counter of the given document, and updates the counter's
 // bounds by the outcome.
 func (m *model) trackIncrement(key string, n int64, run func() error) error {
 	err := run()

@@ -23,7 +23,8 @@ import (
 // although background jobs and clients on other nodes, which may have an old version, change its
 // metadata and extensions.
 
-// ownedDocument is the model of an owned document. Only the client that has set busy uses it.
+// ownedDocument is the model of an owned document. Only the client that has set its busy flag uses
+// it.
 type ownedDocument struct {
 	busy         bool
 	replica      string // the ID and the rollback count of the replica that received the last update

@@ -122,8 +122,8 @@ func (c *consumer) consumeFrom(ctx context.Context, proc *process, r *rand.Rand)
 	return proc.errOrDied(err)
 }
 
-// receive checks that a batch neither repeats a confirmed version nor has a version older than a
-// confirmed one. It records the versions in the batch as received, and returns them.
+// receive checks that a batch neither repeats a confirmed version nor contains a version older than
+// a confirmed one. It records the versions in the batch as received, and returns them.
 func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions []deliveredVersion) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

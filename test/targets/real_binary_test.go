@@ -85,7 +85,7 @@ func (n *node) awaitOperation(databasePath string, response []byte) {
 		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
 	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
-		n.t.Fatalf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
+		n.t.Fatalf("operation state = %s, want Completed", response)
 	}
 }
 
@@ -180,9 +180,8 @@ func (n *node) backUp(definition object, attachment []byte) {
 
 // The server reads its S3 credentials from a file in its secrets directory, and those credentials
 // may not delete. The backup files must still be locked, even against credentials that may delete.
-// The first call of newDestination only skips the test if MinIO is not installed.
 func TestServer_LocksBackupsUsingSecretWithoutDeletePermission(t *testing.T) {
-	s3Server.newDestination(t)
+	s3Server.newDestination(t) // skips the test if MinIO is not installed
 	dest, secrets := newBucketWithOptions(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
 	role := assumeRole(t, dest, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
 	text, _ := json.Marshal(object{"AwsAccessKey": role.AwsAccessKey, "AwsSecretKey": role.AwsSecretKey, "AwsSessionToken": role.AwsSessionToken})
@@ -212,6 +211,6 @@ func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""
 	if response := startNode(t).mustRequest("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
-		t.Errorf("got the response %s; want the status Completed from an operation, or the host key's fingerprint from the test of a target", response)
+		t.Errorf("response = %s, want it to contain the host key fingerprint", response)
 	}
 }

@@ -18,12 +18,11 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// The suite runs with the default part size (0), and with a small one. The first call of
-// newDestination only skips the test if the servers are not installed.
+// The suite runs with the default part size (0), and with a small one.
 func TestTargets_PassConformanceSuite(t *testing.T) {
 	forEachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		s.newDestination(t)
+		s.newDestination(t) // skips the test if the servers are not installed
 		for _, partBytes := range []int64{0, s.partBytes} {
 			targettest.Run(t, func(t *testing.T) objstore.Target {
 				t.Helper()
@@ -35,8 +34,8 @@ func TestTargets_PassConformanceSuite(t *testing.T) {
 	})
 }
 
-// runAllOperations puts, gets, lists and removes files. It uses one file of 1000 bytes, and one
-// with the content large, which callers size so that it is uploaded in three parts.
+// runAllOperations puts, gets, lists and removes files. It uses one file of 1000 bytes, and a large
+// one, which callers size so that it is uploaded in three parts.
 func runAllOperations(t *testing.T, s *server, opts objstore.Options, dest objstore.Destination, large []byte) {
 	t.Helper()
 	opts.PartBytes = s.partBytes
@@ -48,7 +47,7 @@ func runAllOperations(t *testing.T, s *server, opts objstore.Options, dest objst
 	wantFile(t, target, "chain/small", large[:1000])
 	names, err := listNames(t, target)
 	if slices.Sort(names); err != nil || !slices.Equal(names, []string{"chain/large", "chain/small"}) {
-		t.Fatalf("List() = %q, %v; want exactly the files whose upload succeeded", names, err)
+		t.Fatalf("List() = %q, %v; want chain/large and chain/small", names, err)
 	}
 	must(t, target.Remove(t.Context(), "chain/large"))
 	_, err = target.Get(t.Context(), "chain/large", 0, -1)
@@ -57,7 +56,7 @@ func runAllOperations(t *testing.T, s *server, opts objstore.Options, dest objst
 }
 
 // wantNoLeftovers inspects the server directly, and checks that it has no temporary files (SFTP),
-// and no unfinished multipart upload of the file name (S3). It tolerates an upload without parts:
+// and no unfinished multipart upload of the named file (S3). It tolerates an upload without parts:
 // if the ID of a new upload never reached the client, the client cannot abort it, and leaves it for
 // Sweep.
 func wantNoLeftovers(t *testing.T, dest objstore.Destination, name string) {
@@ -166,7 +165,7 @@ func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
 			t.Fatal(err)
 		}
 		if names, err := listNames(t, target); err != nil || len(names) > 0 {
-			t.Errorf("List() = %q, %v; want exactly the files whose upload succeeded", names, err)
+			t.Errorf("List() = %q, %v; want no files after a canceled upload", names, err)
 		}
 		wantNoLeftovers(t, dest, "large")
 	})

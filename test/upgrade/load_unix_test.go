@@ -31,7 +31,7 @@ type load struct {
 	values    map[string]int // the acknowledged compare-exchange values, by key
 }
 
-// writer is one client that writes in a loop. The argument n of write numbers the calls, from 1.
+// writer is one client that writes in a loop. writer.write receives the call number, starting at 1.
 type writer struct {
 	name         string
 	write        func(ctx context.Context, n int) error
@@ -114,7 +114,7 @@ func (l *load) putValue(ctx context.Context, n int) error {
 		return err
 	}
 	if !ok {
-		return fmt.Errorf("the new value %s exists already", key)
+		return fmt.Errorf("the new value %s already exists", key)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -164,7 +164,7 @@ func (u *upgradeCluster) wantRefused(node int, request, text string) {
 	u.WaitUntil(request+" is refused", func() error {
 		err := u.Do(u.t.Context(), node, request, nil, nil)
 		if err == nil {
-			u.t.Fatalf("%s has succeeded, want a refusal that contains %q", request, text)
+			u.t.Fatalf("%s succeeded, want a refusal that contains %q", request, text)
 		}
 		if nodes.Status(err) == http.StatusConflict && strings.Contains(err.Error(), text) {
 			return nil

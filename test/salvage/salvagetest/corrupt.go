@@ -8,20 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// CorruptPages damages about the given share of the data file's pages, and at least one, chosen by
-// seed. It uses garbage, zeros, bit flips, torn writes and misplaced pages. It returns the pages
+// CorruptPages damages about the given fraction of the data file's pages, and at least one, chosen
+// by seed. It uses garbage, zeros, bit flips, torn writes and misplaced pages. It returns the pages
 // whose bytes have changed.
-func (d *Database) CorruptPages(seed uint64, share float64) map[page.No]bool {
-	return CorruptPages(d.Disk, seed, share)
+func (d *Database) CorruptPages(seed uint64, fraction float64) map[page.No]bool {
+	return CorruptPages(d.Disk, seed, fraction)
 }
 
 // CorruptPages is like Database.CorruptPages, for the data file on any disk.
-func CorruptPages(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
+func CorruptPages(disk *memfs.FS, seed uint64, fraction float64) map[page.No]bool {
 	random := rand.New(rand.NewPCG(seed, 2))
 	corrupted := map[page.No]bool{}
 	disk.Corrupt(DataFile, func(b []byte) []byte {
 		pages := len(b) / page.SizeBytes
-		for range max(1, int(float64(pages)*share)) {
+		for range max(1, int(float64(pages)*fraction)) {
 			no := random.IntN(pages)
 			p := b[no*page.SizeBytes:][:page.SizeBytes]
 			before := string(p)

@@ -62,7 +62,7 @@ type Shape struct {
 	Seed uint64
 	Ops  int // number of puts and deletes
 	IDs  int // number of distinct IDs that they choose from
-	// HugePerThousand is the number of documents per thousand that have 100 KB to 3 MB.
+	// HugePerThousand is the number of documents per thousand with a size of 100 KB to 3 MB.
 	HugePerThousand int
 	// Crash leaves the files as a power cut would, with some commits only in the journals.
 	Crash bool

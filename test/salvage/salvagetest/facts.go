@@ -157,7 +157,7 @@ func (f *Fixture) locate(t testing.TB) {
 	t.Helper()
 	pagesByKey := map[string][]page.No{}
 	must(t, f.db.View(func(tx *storage.ReadTx) error {
-		// the hash of each attachment content, by the number that its chunks refer to
+		// blob hashes, by the blob number that chunks refer to
 		hashByNumber := map[string]string{}
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
 			rows, ok := tx.Sections(table)
@@ -189,9 +189,9 @@ func (f *Fixture) locate(t testing.TB) {
 	}
 }
 
-// extensionOwner returns the ID of the document to which the attachment, counter or time series
-// entry in a fact belongs. Such a fact cannot be recovered without that document. ok is false for
-// all other kinds of fact.
+// extensionOwner returns the ID of the document that owns a fact's attachment, counter or time
+// series entry. Such a fact cannot be recovered without that document. ok is false for all other
+// kinds of fact.
 func extensionOwner(fact string) (id string, ok bool) {
 	kind, rest, _ := strings.Cut(fact, " of ")
 	id, _, _ = strings.Cut(rest, ":")
@@ -241,7 +241,7 @@ func factKeys(t testing.TB, r *row.Row, hashByNumber map[string]string) (keys []
 			entry := c.Entry()
 			keys = append(keys, entryKey(id, name, &entry))
 		}
-	case 5: // a row of the table "blobs": field 0 is a content's hash, and field 1 its number
+	case 5: // a row of the table "blobs": field 0 is the blob's hash, and field 1 its number
 		hashByNumber[string(r.Field(1))] = blob.Hash(r.Field(0)).String()
 	case blobrow.ChunkKind:
 		if hash, ok := hashByNumber[string(r.Field(blobrow.FieldChunkKey)[:8])]; ok {

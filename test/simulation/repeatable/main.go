@@ -21,8 +21,7 @@ import (
 	"strings"
 )
 
-// edit replaces the text before, which must occur exactly once in a file of the standard library,
-// with the text after.
+// edit is a text replacement in a standard library file. edit.before must occur there exactly once.
 type edit struct{ file, before, after string }
 
 // edits lists all changes to the standard library. The first six give each bubble its own sequence
@@ -142,7 +141,7 @@ func writeOverlay(dir string, edits []edit) error {
 	}
 	goRoot, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
-		return fmt.Errorf("find the source of Go: %w", err)
+		return fmt.Errorf("find GOROOT: %w", err)
 	}
 	root := strings.TrimSpace(string(goRoot))
 	texts, editedPaths := map[string]string{}, map[string]string{}
