@@ -87,8 +87,8 @@ func Quote(value string) string {
 	return value
 }
 
-// Lookup returns the value of the last pair that has one of the names, which must be normalized as
-// by Pair.Name.
+// Lookup returns the value of the last pair that matches one of the names, which must be normalized
+// as by Pair.Name.
 func Lookup(pairs []Pair, names ...string) (value string) {
 	for _, p := range pairs {
 		for _, name := range names {

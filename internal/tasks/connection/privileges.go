@@ -63,9 +63,9 @@ func (c String) Privileges() (list []Privilege) {
 	return append(list, TargetPrivileges(c.Settings, objstore.Settings{})...)
 }
 
-// textPrivileges returns the privileges that text needs, which is a connection string in ADO.NET
-// syntax or a URL. A host that contains "/" or "@" names a Unix socket. A value that starts with
-// "-----BEGIN" is inline PEM rather than the name of a file, and needs no privilege.
+// textPrivileges returns the privileges needed by text, a connection string in ADO.NET syntax or a
+// URL. A host that contains "/" or "@" names a Unix socket. A value that starts with "-----BEGIN"
+// is inline PEM rather than the name of a file, and needs no privilege.
 func textPrivileges(property, text string) (list []Privilege) {
 	pairs, _ := Pairs(text) // drivers reject an unparsable string
 	if u, err := url.Parse(text); err == nil && isURL(text) {
@@ -95,7 +95,7 @@ func (c String) EqualIgnoringSecrets(other String) bool {
 	a, aSecrets := c.Split()
 	b, bSecrets := other.Split()
 	// If Split cannot locate the password in one of these two properties, it treats the whole text
-	// as the secret. That text also has the host and other settings, so it must be equal too.
+	// as the secret. That text also contains the host and other settings, so it must be equal too.
 	for _, property := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
 		if aSecrets[property] != bSecrets[property] {
 			return false

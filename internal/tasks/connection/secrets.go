@@ -111,10 +111,10 @@ func (c String) recipient() string {
 }
 
 // changesRecipientSecrets reports whether c changes an Elasticsearch secret that also determines
-// the recipient, a change that the method recipient cannot see because it masks secrets. One such
-// secret is the list of trusted authorities. The other is the password in a node's URL, which may
-// hide another host: in https://u:@other/@es, splitURL takes "@other/" for the password, but
-// net/url connects to "other".
+// the recipient. String.recipient cannot see such a change, because it masks secrets. One such
+// secret is the list of trusted CAs. The other is the password in a node's URL, which may hide
+// another host: in https://u:@other/@es, splitURL takes "@other/" for the password, but net/url
+// connects to "other".
 func (c String) changesRecipientSecrets(stored Secrets) bool {
 	_, sent := c.Split()
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(stored))), func(property string) bool {

@@ -43,8 +43,8 @@ type RavenSettings struct {
 	// certificate is used, provided that an operator has approved the connection string.
 	APIKey      string `json:"ApiKey,omitempty"`
 	Certificate string `json:",omitempty"` // PEM, with its private key
-	// Authority is a certificate authority in PEM. It is trusted in addition to the authorities of
-	// the system and of this cluster.
+	// Authority is a CA certificate in PEM. It is trusted in addition to the CAs of the system and
+	// of this cluster.
 	Authority string `json:",omitempty"`
 }
 
@@ -79,7 +79,7 @@ type ElasticAPIKey struct {
 type ElasticBasic struct{ Username, Password string }
 
 // ElasticCertificate holds certificates in base64. A certificate with a private key (PKCS #12) is
-// the client certificate; the others are trusted authorities.
+// the client certificate; the others are trusted CAs.
 type ElasticCertificate struct{ CertificatesBase64 []string }
 
 // QueueSettings specifies a message broker.

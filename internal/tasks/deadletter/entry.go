@@ -20,8 +20,8 @@ const Collection = docstore.FailedDeliveriesCollection
 type Entry struct {
 	ID           string // document ID
 	ChangeVector string // change vector of the version that failed
-	// Revision is set if the entry is about the revision that has ChangeVector, rather than about
-	// the document. A document can have several such entries.
+	// Revision is set if the entry is about the revision identified by ChangeVector, rather than
+	// about the document. A document can have several such entries.
 	Revision bool
 	Deleted  bool // the failed change is a deletion, whose tombstone may be purged before the entry
 	// OrderingKey is the document's ordering key in UTF-8, or empty if it has none. A subscription
@@ -38,9 +38,9 @@ type Entry struct {
 	Step   string // the stage of processing that failed, such as Transform or Load in ETL
 	Line   int    // line in the script; 0 if the error has no line
 	Input  string // the script's input, in UTF-8; the task limits its size
-	// Origin is other data, in UTF-8, that the task needs for a retry and that no document has: ETL
-	// stores the name of the collection, and a queue sink the message. It is unrelated to the
-	// origin of a document version.
+	// Origin is extra UTF-8 data for a retry that cannot be read from any document: ETL stores the
+	// name of the collection, and a queue sink the message. It is unrelated to the origin of a
+	// document version.
 	Origin string
 
 	Etag int64 // etag of the entry itself on this replica; set by reads

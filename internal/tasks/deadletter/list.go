@@ -15,7 +15,7 @@ import (
 type List struct {
 	DB   *database.DB
 	Task uint64
-	// Script restricts the list to the entries of one script. If it is empty, the list has all
+	// Script restricts the list to the entries of one script. If it is empty, the list contains all
 	// entries of the task.
 	Script string
 }

@@ -16,8 +16,8 @@ type Selection struct {
 	All bool     // selects all dead letters instead, but not the entries that wait for a retry
 }
 
-// Retry makes the selected entries due at now, and returns their number. A dead letter starts over
-// with no failed tries. After an error, some entries may have been changed.
+// Retry makes the selected entries due at the given time, and returns their count. A dead letter
+// starts over with no failed tries. After an error, some entries may have been changed.
 func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error) {
 	return l.updateSelected(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
 		if e.Dead {
@@ -28,7 +28,7 @@ func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error
 	})
 }
 
-// Discard removes the selected entries, and returns their number. The documents remain, and are
+// Discard removes the selected entries, and returns their count. The documents remain, and are
 // delivered when they next change. After an error, some entries may have been removed.
 func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 	return l.updateSelected(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {

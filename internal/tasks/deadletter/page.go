@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Page returns up to size entries in a state, skipping the first start, and the total number of
-// entries in that state. The most recently written entry comes first.
+// Page returns the entries [start, start+size) among those in a state, and the total number in that
+// state. The most recently written entry comes first.
 func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, total int, err error) {
 	type entryRef struct {
 		modifiedAt, etag int64

@@ -78,7 +78,7 @@ func (l List) Clear(ctx context.Context) (count int, err error) {
 }
 
 // removeAll deletes the documents of collection whose IDs start with prefix, in batches, and
-// returns their number. It leaves documents of other collections that have the same prefix.
+// returns their count. It ignores other collections.
 func removeAll(ctx context.Context, db *database.DB, collection, prefix string) (count int, err error) {
 	for after := ""; ; {
 		var batch database.Batch

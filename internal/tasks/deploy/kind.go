@@ -17,8 +17,8 @@ type Kind struct {
 	// Folder is the directory of this kind's files, such as etl.
 	Folder string
 	// Local lists the properties that are specific to an environment, such as a task's ID. Exported
-	// files omit them, and an update preserves their stored values. Initial lists those properties
-	// in Local that a file may nevertheless set when it creates a definition.
+	// files omit them, and an update preserves their stored values. Initial is the subset of Local
+	// that a file may nevertheless set when it creates a definition.
 	Local, Initial []string
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
 	// missing ones.
@@ -37,8 +37,8 @@ type Kind struct {
 	Normalize func(name string, text []byte, old *Stored) ([]byte, error)
 	// Redact, if not nil, removes possible credentials from a definition before it is shown.
 	Redact func(Object)
-	// Prepare rejects a change that cannot be applied; all holds every change of the plan. Prepare
-	// may also amend c.Wanted and c.Note, or set c.Action to Locked.
+	// Prepare rejects a change that cannot be applied; its second argument holds every change of
+	// the plan. Prepare may also amend c.Wanted and c.Note, or set c.Action to Locked.
 	Prepare func(c *Change, all []*Change) error
 	// Apply applies a prepared change.
 	Apply func(c *Change) error

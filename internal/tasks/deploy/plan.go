@@ -101,7 +101,7 @@ func (c *Change) refuseOnError(err error) {
 }
 
 // compareFiles returns a change for each file that is invalid or differs from the database.
-// withoutFile has a change with the action Keep for each stored definition that has no file.
+// withoutFile holds a Keep change for each stored definition that has no file.
 func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error) {
 	list, paths, err := k.listSorted()
 	if err != nil {

@@ -68,9 +68,9 @@ func isZero(v any) bool {
 	return v == false || v == "" || v == json.Number("0")
 }
 
-// findSecret returns the path of a secret that given, the definition from a file, contains, or ""
-// if there is none. normalized is the result of Kind.Normalize, which masks secrets, so a secret is
-// a property that has a value in given but is masked in normalized.
+// findSecret returns the path of a secret in a file's definition (given), or "" if there is none.
+// normalized is the result of Kind.Normalize, which masks secrets, so a secret is a property that
+// is set in the file but masked after normalization.
 func findSecret(given, normalized Object) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		for other, v := range normalized {
@@ -91,9 +91,9 @@ func findSecret(given, normalized Object) string {
 	return ""
 }
 
-// checkKnown rejects a top-level property of given that is missing in normalized, unless its value
-// is zero or empty. The kind would drop such a property, so the file would appear to be applied,
-// but have no effect.
+// checkKnown rejects a top-level property of the given definition that normalization removed,
+// unless its value is zero or empty. The kind would drop such a property, so the file would appear
+// to be applied, but have no effect.
 func checkKnown(given, normalized Object) error {
 	known := slices.Sorted(maps.Keys(normalized))
 	for _, name := range slices.Sorted(maps.Keys(given)) {

@@ -46,8 +46,8 @@ type item struct {
 	hadDeadLetter bool // the document already had a dead letter
 }
 
-// omitsSeries reports whether the item's document has time series that the item does not include in
-// full, because their entries are sent as separate changes.
+// omitsSeries reports whether the item omits part of its document's time series, because their
+// entries are sent as separate changes.
 func (it *item) omitsSeries() bool {
 	return slices.ContainsFunc(it.change.Rows, func(row load.Row) bool {
 		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Missed != nil })

@@ -5,7 +5,7 @@
 // its own position in the feed. A feed row (feed.Row) is a change in the source database; the
 // script turns it into any number of output rows (load.Row). Most tasks run continuously. A task
 // that writes Parquet files has a schedule instead, and each scheduled run ends when it has sent
-// all that existed at its start. One call of Runner.Run can span many scheduled runs.
+// everything that existed at its start. One call of Runner.Run can span many scheduled runs.
 //
 // Start at Runner.Run (runner.go). Each transform has a worker (worker.go), which runs one session
 // at a time (session.go). A session holds a connection and a feed cursor until something fails.
@@ -15,10 +15,10 @@
 // be sent again. health.go pauses the task if too many documents fail, and dry_run.go implements
 // the dry run. See docs/adr/0098-etl-tasks.md.
 //
-// How far a transform has come is recorded in two places (progress.go). The cluster saves the
-// Progress of all transforms as the task's position. In addition, each batch carries a checkpoint,
-// which some destinations store together with the batch. Both contain a Mark, with the transform's
-// position in the feed.
+// A transform's progress is recorded in two places (progress.go). The cluster saves the Progress of
+// all transforms as the task's position. In addition, each batch carries a checkpoint, which some
+// destinations store together with the batch. Both contain a Mark, with the transform's position in
+// the feed.
 //
 // The package reaches destinations only through package load, and the cluster only through
 // Ownership.

@@ -38,7 +38,7 @@ type DryRunDocument struct {
 	ID string `json:"Id"`
 	// Rows is the number of output rows that the script produced.
 	Rows int
-	// Output has the lines that the script printed.
+	// Output holds the lines that the script printed.
 	Output []string
 	// Error is the script's error, or the reason why the destination would refuse the document,
 	// which has no line number. It is nil if the document would be sent or skipped.
@@ -118,8 +118,8 @@ func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// rows yields the feed rows of those IDs in the request that belong to source. If the request has
-// neither IDs nor documents, it yields the first dryRunSampleSize rows of the feed instead.
+// rows yields the feed rows of the requested IDs that belong to source. If the request has neither
+// IDs nor documents, it yields the first dryRunSampleSize rows of the feed instead.
 func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, error] {
 	return func(yield func(*feed.Row, error) bool) {
 		if len(d.request.IDs) > 0 {

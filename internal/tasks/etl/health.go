@@ -28,9 +28,8 @@ type failureWindow struct {
 	added, failures int
 }
 
-// seed makes an empty window count as successes the documents that the transform processed before
-// this call of Runner.Run, so that a few bad documents after a restart do not look like a total
-// failure.
+// seed fills an empty window with a success for each document processed before this call of
+// Runner.Run, so that a few bad documents after a restart do not look like a total failure.
 func (w *failureWindow) seed(processed int64) { w.added = int(min(processed, windowSize)) }
 
 func (w *failureWindow) add(failed bool) {
@@ -46,8 +45,8 @@ func (w *failureWindow) add(failed bool) {
 
 func (w *failureWindow) size() int { return min(w.added, windowSize) }
 
-// exceeds reports whether the window has at least minCount documents, and more than share of them
-// failed.
+// exceeds reports whether the window has at least minCount documents, and more than the given share
+// of them failed.
 func (w *failureWindow) exceeds(share float64, minCount int) bool {
 	return w.size() >= minCount && float64(w.failures) > share*float64(w.size())
 }

@@ -17,8 +17,8 @@ const (
 	slowBatchSize    = 64
 	fastLoadTime     = time.Second
 	slowLoadTime     = 5 * time.Second
-	// batchBytesMin is the size limit that a batch still gets for its items when the node's memory
-	// budget is exhausted.
+	// batchBytesMin is the size limit for a batch's items when the node's memory budget is
+	// exhausted.
 	batchBytesMin = 256 << 10
 	// itemBytes is the approximate size of a document in a batch, excluding its rows.
 	itemBytes = 256

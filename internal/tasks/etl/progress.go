@@ -50,7 +50,7 @@ type Mark struct {
 	// from before a reset is ignored. It is unrelated to the epochs of replicas. It is chosen at
 	// the first start and at each reset, and saved before the first load.
 	Epoch     string `json:",omitempty"`
-	Sequence  uint64 `json:",omitempty"` // increases within an epoch each time that items are settled
+	Sequence  uint64 `json:",omitempty"` // increases within an epoch each time items are settled
 	Position  string `json:",omitempty"` // position in the change feed
 	Processed int64  `json:",omitempty"` // documents processed in this epoch
 }
@@ -60,7 +60,7 @@ type Mark struct {
 // load.Resume.Position.
 type checkpoint struct {
 	Mark
-	// Retried has the fingerprints of the dead letters that the batch retried. The session that
+	// Retried holds the fingerprints of the dead letters that the batch retried. The session that
 	// sent the batch removes those dead letters after the destination has committed it. If the node
 	// crashes first, the session that resumes from this checkpoint removes them.
 	Retried []string `json:",omitempty"`
@@ -120,7 +120,7 @@ func (p Progress) HasPaused() bool {
 }
 
 // Reset returns a copy of p in which the given transforms start a new epoch. from is the point in
-// the feed at which they start, in any form that feed.Start accepts. The errors are those of
+// the feed at which they start, in any form that feed.Start accepts. It returns the same errors as
 // feed.Start.
 func (p Progress) Reset(db *database.DB, transforms []etldef.Transform, from string) (Progress, error) {
 	p = slices.Clone(p)

@@ -21,10 +21,10 @@ import (
 // deferred: the feed is about to send that version, which also removes the dead letter.
 type retries struct {
 	due, deferred  []deadletter.Key
-	recheckAt      time.Time       // when the keys in deferred become due again, by the monotonic clock
+	recheckAt      time.Time       // when the deferred keys become due again, by the monotonic clock
 	collectedUpTo  int64           // dead letters up to this etag have been collected
 	nextWrite      <-chan struct{} // closed by the first commit to the dead letters after collectedUpTo
-	finalCheckDone bool            // a scheduled run has checked deferred for the last time
+	finalCheckDone bool            // a scheduled run has checked the deferred retries for the last time
 }
 
 // collectAllRetries collects all pending retries, and returns the last etag of the database.
@@ -33,7 +33,7 @@ func (r *reader) collectAllRetries() (int64, error) {
 	return r.collectedUpTo, err
 }
 
-// collectRetries appends to r.due those entries from list that wait for a retry, and updates
+// collectRetries appends to r.due the listed entries that await a retry, and updates
 // r.collectedUpTo and r.nextWrite.
 func (r *reader) collectRetries(list func(*storage.ReadTx) entrySeq) error {
 	r.nextWrite = r.options.DB.NextWrite(deadletter.Collection)
@@ -186,8 +186,8 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 }
 
 // fingerprint identifies one request to retry a dead letter. It includes NextTry, the time of the
-// request, so a later request for the same version has another fingerprint. It is the same on every
-// replica.
+// request, so a later request for the same version has a different fingerprint. It is the same on
+// every replica.
 func fingerprint(letter *deadletter.Entry) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", letter.ID, letter.ChangeVector, letter.NextTry.UnixMicro()))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])

@@ -58,8 +58,8 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 	return s.runReaderAndLoader(ctx)
 }
 
-// retryAfterPause retries all dead letters if this transform had paused the task. That a user has
-// resumed the task is taken to mean that their cause is fixed.
+// retryAfterPause retries all dead letters if this transform had paused the task. It assumes that
+// the user fixed their cause before resuming the task.
 func (w *worker) retryAfterPause(ctx context.Context) error {
 	if !w.transformProgress(w.pipe.name).Paused {
 		return nil
@@ -168,9 +168,9 @@ func (s *session) runReaderAndLoader(ctx context.Context) (err error) {
 	return readErr
 }
 
-// advance records the cursor's current position in the progress, and adds documents to the
-// processed count. The position can advance without any documents, when rows were skipped or
-// another replica has caught up.
+// advance records the cursor's current position in the progress, and increases the processed count
+// by the given number of documents. The position can advance without any documents, when rows were
+// skipped or another replica has caught up.
 func (s *session) advance(documents int) error {
 	position, err := s.cursor.Position()
 	if err != nil {

@@ -115,11 +115,11 @@ func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) 
 	return err
 }
 
-// Aggregate returns the status of a task. It has the state of the transform that most needs
+// Aggregate returns the status of a task. It takes the state of the transform that most needs
 // attention: a transform that has paused the task, followed by the states Retrying, Running, Idle
-// and Paused. It has the first Guarantee and the first Note that any transform has, the sum of
-// DeadLetters, and the maximum of HeldTombstones, since the transforms retain the same tombstones.
-// Lag and the statistics of batches stay zero; see Runner.Lag.
+// and Paused. It takes the first non-empty Guarantee and Note, the sum of DeadLetters, and the
+// maximum of HeldTombstones, since the transforms retain the same tombstones. Lag and the
+// statistics of batches stay zero; see Runner.Lag.
 func Aggregate(transforms []Status) (sum Status) {
 	rank := func(s Status) int {
 		if s.State == Paused && s.Paused {

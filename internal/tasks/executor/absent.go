@@ -9,22 +9,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// absentFields tracks, for one query, the fields that no document has, so that they can be left out
-// of its auto-index. See docs/adr/0092-absent-fields.md.
+// absentFields tracks, for one query, the fields missing from all documents, so that they can be
+// left out of its auto-index. See docs/adr/0092-absent-fields.md.
 type absentFields struct {
 	snapshot *storage.ReadTx // the snapshot that the query reads, or nil for the latest
 	// watch reports which of the query's fields an index has encountered in a document since the
 	// check method began its scan. It is nil until then.
 	watch   *index.FieldWatch
 	isEmpty bool     // the collection has no documents
-	paths   []string // fields that no document has, and that the chosen index lacks
+	paths   []string // fields missing from all documents and from the chosen index
 	// fields that appeared while the query was waiting, and must be indexed on the next attempt
 	present []string
 }
 
-// check determines which fields of need are absent, by scanning the documents that earlier queries
-// have not scanned for them. A field counts as present if the scan cannot prove its absence within
-// absenceProofTimeout, because indexing a field is always correct.
+// check determines which of the needed fields are absent, by scanning the documents that earlier
+// queries have not scanned for them. A field counts as present if the scan cannot prove its absence
+// within absenceProofTimeout, because indexing a field is always correct.
 func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
 	source := schema.Source{Collection: need.Collection, Snapshot: a.snapshot}
 	if a.isEmpty, err = set.Presence().IsEmpty(source); a.isEmpty || err != nil {
@@ -50,10 +50,9 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 	return nil
 }
 
-// stillAbsent reports whether no document in the index snapshot that was just opened has one of the
-// absent fields. It adds any field that has appeared to a.present. For a query of a past snapshot
-// it always returns true, because the index then contains exactly the documents that check has
-// searched.
+// stillAbsent reports whether the fields are still absent in the newly opened index snapshot. It
+// adds any field that has appeared to a.present. For a query of a past snapshot it always returns
+// true, because the index then contains exactly the documents that check has searched.
 func (a *absentFields) stillAbsent() bool {
 	before := len(a.present)
 	for _, path := range a.paths {

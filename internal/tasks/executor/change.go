@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Change is an operation on all documents that a query matches. The query runs once, on one
+// Change is a bulk operation on all documents that a query matches. The query runs once, on one
 // snapshot. The documents are then changed in batches, with one transaction for each batch.
 // Documents that are deleted in the meantime are skipped.
 type Change struct {
@@ -25,8 +25,7 @@ type Change struct {
 	// OnChanged, if not nil, is called with the result for each document after its batch is
 	// written. Calls are serialized.
 	OnChanged func(ChangeResult)
-	// Hints is set by Run. It has the query's hints about collections and fields that no document
-	// has.
+	// Hints is set by Run. It warns of nonexistent collections and fields in the query.
 	Hints []schema.Hint
 
 	query *Query
@@ -220,7 +219,7 @@ func (r *changeRun) collectMatches(ctx context.Context) error {
 }
 
 // dispatch sends the matches to the worker goroutines in batches, within the rate limit. With a
-// rate limit, a batch has at most the documents for a quarter of a second, so that the writes are
+// rate limit, a batch holds at most a quarter second's worth of documents, so that the writes are
 // spread evenly.
 func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error {
 	batchSize := changeBatchSize

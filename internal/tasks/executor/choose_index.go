@@ -34,7 +34,7 @@ func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bo
 }
 
 // readIndex chooses the index for the query, opens it with openSnapshot, and stores the result, or
-// the error, in opened. past is the document snapshot that the query reads, or nil for the latest.
+// the error, in *opened. past is the document snapshot that the query reads, or nil for the latest.
 // An index can be replaced at any time by one with more fields or a newer definition; readIndex
 // then retries with the replacement.
 func (q *Query) readIndex(ctx context.Context, opened *IndexSnapshot, past *storage.ReadTx, openSnapshot func(*index.Index) (*index.Snapshot, error)) {
@@ -92,7 +92,7 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 	return idx, err
 }
 
-// findOrCreateIndex finds or creates an index for the fields of need. It leaves out the absent
+// findOrCreateIndex finds or creates an index for the needed fields. It leaves out the absent
 // fields, unless the query groups its results.
 //
 // If the query groups and has an absent field, or has only absent fields, findOrCreateIndex prefers

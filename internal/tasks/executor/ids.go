@@ -65,9 +65,8 @@ func (e *Executor) prepareIDs(identityPuts []identityPut, db *database.DB, cmd d
 func MayBeIncomplete(id string) bool { return id != "" && !isAlphanumeric(id[len(id)-1]) }
 
 // prepareID is prepareIDs for one put. An ID that ends in a letter or a digit cannot ask the server
-// to complete it, so the lookup of the separator is skipped for it. A put for an identity that has
-// no precondition gets the precondition that the document does not exist, so that it cannot
-// overwrite one.
+// to complete it, so the lookup of the separator is skipped for it. An unconditional put for an
+// identity gets the precondition that the document does not exist, so that it cannot overwrite one.
 func (e *Executor) prepareID(identityPuts []identityPut, db *database.DB, put *database.Put) []identityPut {
 	id := put.In.ID
 	if !MayBeIncomplete(id) {
@@ -90,7 +89,7 @@ func isAlphanumeric(c byte) bool {
 }
 
 // assignIdentities reserves the next values of the identities with one Raft command, and sets the
-// IDs of the puts. The result of that Raft command has only the last reserved value of each
+// IDs of the puts. The result of that Raft command contains only the last reserved value of each
 // identity, so the numbering starts from that value minus the count that was requested.
 func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identityPuts []identityPut) error {
 	if len(identityPuts) == 0 {

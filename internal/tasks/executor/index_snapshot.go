@@ -94,8 +94,8 @@ func (s *IndexSnapshot) view(
 // documents must not be older than an index. Queries on the same index share one snapshot of it.
 // The zero value is ready to use.
 type IndexSnapshotSet struct {
-	// shared lists the results of Open that point to a snapshot in newest. When Open opens a newer
-	// snapshot of the same index, it points these results to the newer one.
+	// shared lists the results of Open that point to a snapshot in IndexSnapshotSet.newest. When
+	// Open opens a newer snapshot of the same index, it points these results to the newer one.
 	shared   []*IndexSnapshot
 	unshared []*IndexSnapshot           // snapshots that omit fields, and cannot be replaced by a newer one
 	newest   map[string]*index.Snapshot // by index name

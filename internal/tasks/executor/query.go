@@ -114,8 +114,8 @@ func (v View) Run() (*query.Result, error) {
 	return result, nil
 }
 
-// run executes the plan. Unless the query names its index, run adds hints about collections and
-// fields that no document has.
+// run executes the plan. Unless the query names its index, run adds hints about nonexistent
+// collections and fields.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	if err != nil || q.Plan.Index() != "" {

@@ -19,8 +19,8 @@ type Database interface {
 }
 
 // Apply deletes (for docstore.Expiration) or refreshes (for docstore.Refresh) the documents that
-// are due at time now, and returns their number. It processes at most itemsMax documents; 0 means
-// no limit. It stops early if ctx is canceled.
+// are due at the given time, and returns their count. It processes at most itemsMax documents; 0
+// means no limit. It stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
 	if err := backfillDates(ctx, db); err != nil {
 		return 0, err
@@ -43,8 +43,8 @@ func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now tim
 	}
 }
 
-// CountDue counts the documents that are due at time now, up to limit, and returns the oldest due
-// time.
+// CountDue counts the documents that are due at the given time, up to limit, and returns the oldest
+// due time.
 func CountDue(db Database, schedule docstore.Schedule, now time.Time, limit int64) (count int64, oldest time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		count, oldest, err = db.Store().CountDue(tx, schedule, now, limit)

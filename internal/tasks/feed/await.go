@@ -116,8 +116,8 @@ func (c *Cursor) AwaitReplicationUpTo(ctx context.Context, etag int64) error {
 }
 
 // awaitReplicas waits up to timeout until one other replica, or every live replica if all is set,
-// has reached the etag last. On a timeout it stores last in *stalled, and later calls do not wait
-// until replication has reached that etag.
+// has reached the given etag. On a timeout it stores the etag in *stalled, and later calls do not
+// wait until replication has reached that etag.
 func (c *Cursor) awaitReplicas(ctx context.Context, last int64, all bool, timeout time.Duration, stalled *int64) error {
 	var timer <-chan time.Time
 	for {

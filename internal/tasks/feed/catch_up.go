@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file handles a new owner that lacks versions which the previous owner handled.
+// This file handles a new owner that lacks versions handled by the previous owner.
 //
 // A cut that covers a version also covers its older versions, but an entry in position.listed or an
 // etag in position.closedEtags does not. A replica that lacks a handled version may therefore
@@ -107,8 +107,8 @@ func (p *position) retract(known vector, selfID string) {
 	p.listedBound = withoutZeros(changevector.Intersect(p.listedBound, known))
 }
 
-// restrictToReplicas returns the entries of v for the replicas that have a nonzero entry in
-// replicas.
+// restrictToReplicas returns the entries of v whose replicas have a nonzero entry in the second
+// vector.
 func restrictToReplicas(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
@@ -139,8 +139,8 @@ func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEta
 	return v.vector == nil || v.local || isCovered(p.cuts, v) || !docstore.Contains(p.listedBound, v.vector), nil
 }
 
-// mergeInPlace returns the merge of merged and v. It updates merged in place if merged already has
-// an entry for every replica in v, and adds no entries beyond replicasMax.
+// mergeInPlace returns the merge of two vectors. It updates the first in place if it already has an
+// entry for every replica in v, and adds no entries beyond replicasMax.
 func mergeInPlace(merged, v vector) vector {
 	for _, e := range v {
 		i := slices.IndexFunc(merged, func(t changevector.Entry) bool { return sameReplica(t, e) })

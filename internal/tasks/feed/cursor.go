@@ -40,8 +40,8 @@ type Cursor struct {
 	limiter     limiter
 	rows        []trackedRow // sorted by etag
 	closedCount int          // number of closed entries in rows
-	// the etag that AwaitReplication waits for: the highest of a closed row, unless NoteWrite has
-	// raised it
+	// the etag that AwaitReplication waits for: the highest etag of a closed row, unless NoteWrite
+	// has raised it
 	lastClosed  int64
 	vectorArena vector // backing memory for the vectors in rows
 	extensions  extensionProgress

@@ -25,8 +25,8 @@
 //   - A departure is the row of a document that has moved to another collection. The consumer sees
 //     it as a delete.
 //   - A bookmark is a local etag up to which a replica knows that the position has no pending rows.
-//   - A replica's known vector has, for each writing replica, the etag up to which this replica has
-//     all its writes, without gaps. A write that a later one has replaced counts as present.
+//   - A replica's known vector holds, for each writing replica, the etag up to which this replica
+//     has all its writes, without gaps. A write that a later one has replaced counts as present.
 //   - A write is relayed if a replica receives it from a replica other than the one that made it.
 //   - Another replica is live if it is connected, and can be expected to receive new writes soon.
 //

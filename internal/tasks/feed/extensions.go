@@ -114,15 +114,15 @@ type extensionProgress struct {
 	// handled is the current value of position.extensions.
 	handled vector
 	// checkpoints holds the snapshots that Read has finished, but whose rows may still be open.
-	// There are at most two. A new checkpoint replaces the second but never the first, so that
-	// handled advances even if new rows keep arriving.
+	// There are at most two. A new checkpoint replaces the second but never the first, so that the
+	// handled vector advances even if new rows keep arriving.
 	checkpoints  []extensionCheckpoint
 	yieldedBound vector // upper bound of the extension rows that were yielded
 }
 
 // extensionCheckpoint describes a snapshot whose rows have all been yielded, by the replica's known
 // vector in it and by its last etag. Once no row up to lastEtag is open, all extension writes in
-// known are handled.
+// the known vector are handled.
 type extensionCheckpoint struct {
 	known    vector
 	lastEtag int64
@@ -142,7 +142,7 @@ func (p *extensionProgress) promote(closedUpTo int64) vector {
 }
 
 // checkpointExtensions records that Read has reached the end of the snapshot tx, and that the
-// source has no rows in it after the etag last.
+// source has no rows in it after the given etag.
 func (c *Cursor) checkpointExtensions(tx storage.Tx, last int64) error {
 	if !c.source.hasExtensions() {
 		return nil
@@ -175,9 +175,9 @@ func (c *Cursor) checkpointExtensionsIfIdle() error {
 	})
 }
 
-// takeOverExtensions adapts a position that another owner saved to this replica, as the comment at
-// the top of the file describes. It recognizes such a position by an entry in p.closedEtags that is
-// not for this replica's current ID. Resetting p.epoch invalidates the bookmarks.
+// takeOverExtensions adapts another owner's saved position to this replica, as the comment at the
+// top of the file describes. It recognizes such a position by an entry in p.closedEtags that is not
+// for this replica's current ID. Resetting p.epoch invalidates the bookmarks.
 func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Source) error {
 	tag, id := store.LastWriter()
 	if !s.hasExtensions() || !slices.ContainsFunc(p.closedEtags, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {

@@ -24,7 +24,7 @@ import (
 //	extensions   a set of one vector; only in version 2
 //
 // A set is a count of groups followed by the groups. A group holds the vectors that have the same
-// replicas: the number of replicas, the index of each in the field replicas, the number of vectors,
+// replicas: the number of replicas, the index of each in the replicas field, the number of vectors,
 // and then each vector's etags as signed deltas from the previous vector. Runs are compressed:
 // after the first vector, all-zero deltas are followed by the number of times that the previous
 // deltas repeat. All-zero deltas can have no other meaning, because a set has no duplicates.
@@ -35,8 +35,8 @@ const (
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
-// encode encodes p in at most PositionBytesMax bytes. It takes the listed versions from listed,
-// which is in the order in which they were handled, and ignores p.listed.
+// encode encodes p in at most PositionBytesMax bytes. It takes the listed versions from its last
+// argument, in the order in which they were handled, and ignores p.listed.
 func encode(p position, listed []vector) string { return encodeLimited(PositionBytesMax, p, listed) }
 
 // encodeLimited is encode with the size limit bytesMax. While the result is too large, it omits the

@@ -26,14 +26,14 @@ type position struct {
 	cuts        []cut      // oldest first
 	listed      versionSet // handled versions that no cut covers
 	// listedBound is an upper bound of all handled versions that no cut covers, including any that
-	// did not fit into listed. See catch_up.go.
+	// did not fit into position.listed. See catch_up.go.
 	listedBound vector
 	extensions  vector // counter and time series writes contained in this vector are handled; see extensions.go
 }
 
 // cut is a consistent cut of the database's writes, computed by one replica's scan of one snapshot.
-// Every version that bound contains, except for the versions in exceptions, was either handled or
-// superseded by a version that a second replica has.
+// Every version in cut.bound, other than cut.exceptions, was either handled or superseded by a
+// version stored on a second replica.
 //
 // Cuts are never merged. A resolved conflict gets no change vector entry of its own, so the merge
 // of two cuts could contain it although no owner has seen it.
@@ -144,9 +144,9 @@ func Rewind(text string) (string, error) {
 	return encode(p, p.listed), nil
 }
 
-// ChangeVector returns a change vector that contains only versions which the position in text has
-// handled, so that another task can start from it. It returns "" if the position has no cut yet, as
-// at the beginning, or is invalid.
+// ChangeVector returns a change vector that contains only versions handled at the given position,
+// so that another task can start from it. It returns "" if the position has no cut yet, as at the
+// beginning, or is invalid.
 func ChangeVector(text string) string {
 	p, err := decode(text)
 	if err != nil || len(p.cuts) == 0 {

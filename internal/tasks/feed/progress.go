@@ -18,7 +18,7 @@ type progress struct {
 	// faster than replication.
 	pendingCuts []pendingCut
 	listed      []handledVersion // oldest first
-	unlisted    vector           // upper bound of the handled versions that did not fit into listed
+	unlisted    vector           // upper bound of the handled versions that did not fit into progress.listed
 	known       vector           // the replica's known vector at the last scan
 	writers     vector           // writers seen up to the last scan; see trackedWriters
 
@@ -183,7 +183,7 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 	c.pendingCuts, c.known = append(c.pendingCuts[:min(len(c.pendingCuts), 1)], pendingCut{cut: found, snapshotEtag: snapshotEtag}), known
 }
 
-// promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
+// promoteCuts moves pending cuts to c.cuts once their snapshots are replicated, and removes the
 // cuts that they supersede.
 func (p *progress) promoteCuts(replicated int64) {
 	for len(p.pendingCuts) > 0 && (p.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.SkipForUnreplicated)) {

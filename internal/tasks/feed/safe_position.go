@@ -142,8 +142,8 @@ func (c *Cursor) openRowConstraints() (constraints cutConstraints, readUpTo int6
 func (c *Cursor) scan() (ended bool, err error) {
 	c.scanMu.Lock()
 	defer c.scanMu.Unlock()
-	// Collect the open rows before taking the snapshot, so that the snapshot has the write that
-	// superseded any row that was dropped before.
+	// Collect the open rows before taking the snapshot, so that the snapshot contains the
+	// superseding write of every row dropped so far.
 	constraints, readUpTo := c.openRowConstraints()
 	c.lookahead.discardUpTo(readUpTo)
 	err = c.db.View(func(tx *storage.ReadTx) error {
@@ -170,10 +170,10 @@ func (c *Cursor) scan() (ended bool, err error) {
 	return ended, err
 }
 
-// scanUnread adds the constraints from the rows after readUpTo to constraints. last is the last
-// etag of the snapshot. It returns false if it stopped after scanRowsMax rows. If this replica is
-// the only writer, the change vectors of documents follow the local etags, so a limit of readUpTo
-// suffices and no row is read. That shortcut is not used for revisions.
+// scanUnread collects the constraints from the rows after readUpTo. last is the last etag of the
+// snapshot. It returns false if it stopped after scanRowsMax rows. If this replica is the only
+// writer, the change vectors of documents follow the local etags, so a limit of readUpTo suffices
+// and no row is read. That shortcut is not used for revisions.
 func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo, last int64) (bool, error) {
 	unread, store := &c.lookahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {
@@ -241,7 +241,7 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, constraints *cutConstraints) (b
 	return true, nil
 }
 
-// buildCut returns the largest cut within known that satisfies the constraints.
+// buildCut returns the largest cut within the known vector that satisfies the constraints.
 func (c *cutConstraints) buildCut(known vector) cut {
 	bound := slices.Clone(known)
 	for _, limit := range c.limits {

@@ -17,7 +17,7 @@ const (
 	LastDocument    = "LastDocument"
 )
 
-// Start returns the position for a starting point. Depending on from, the task receives:
+// Start returns the position for a starting point. Depending on that point, the task receives:
 //   - "" or BeginningOfTime: everything
 //   - LastDocument: the versions that this replica does not have yet
 //   - a change vector: the versions that it does not contain
@@ -73,10 +73,10 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	return nil
 }
 
-// startAfter sets p to cover the versions that the change vector from contains. This replica's
-// entry is capped at its last etag, so that p covers none of its future writes. If from cannot be
-// parsed, the *StartError includes the parse error only if from starts like a change vector, with a
-// tag and a colon.
+// startAfter sets p to cover the versions contained in the given change vector. This replica's
+// entry is capped at its last etag, so that p covers none of its future writes. If the vector
+// cannot be parsed, the *StartError includes the parse error only if the text starts like a change
+// vector, with a tag and a colon.
 func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) error {
 	bound, err := changevector.Parse(from)
 	bound = bound.Local()

@@ -60,9 +60,9 @@ func (t *taskTracker) closeConsumer() {
 	}
 }
 
-// advance skips handled rows, and adds a bookmark to bookmarks once it has skipped enough rows. For
-// a task whose tombstones are retained, retainTombstones writes the bookmark instead. more reports
-// that advance stopped before the end of the handled rows.
+// advance skips handled rows, and queues a bookmark once it has skipped enough rows. For a task
+// whose tombstones are retained, retainTombstones writes the bookmark instead. more reports that
+// advance stopped before the end of the handled rows.
 func (t *taskTracker) advance(ctx context.Context, bookmarks setBookmarks) (more bool, err error) {
 	if t.undecodable {
 		return false, nil

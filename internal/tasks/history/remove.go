@@ -34,7 +34,7 @@ func Enforce(ctx context.Context, db *database.DB, options docstore.EnforceOptio
 	}
 }
 
-// nextIDsWithRevisions returns the next batch of IDs of documents that have revisions.
+// nextIDsWithRevisions returns the IDs of the next batch of documents with revisions.
 func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for id, err := range db.Store().IDsWithRevisions(tx, after) {

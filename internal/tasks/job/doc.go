@@ -7,16 +7,16 @@
 //   - Each claim starts a new term, which is the Raft log index of the claim, and is unrelated to
 //     Raft's own terms. Only the holder of the current term can save progress. Earlier holders are
 //     fenced: the cluster rejects their saves.
-//   - The progress is what the holder saves in the cluster state. It includes the position, a
-//     string that says where the work continues.
+//   - The progress is the record that the holder saves in the cluster state. It includes the
+//     position, a string that says where the work continues.
 //   - An operator can restart a task from a starting point. That replaces the position, and starts
 //     a new term without a holder.
 //
-// Start at Job and Definition (table.go). A Job yields the Definitions that a database has for it,
-// as Go values. The built-in jobs have a file each; the server adds jobs for subscriptions, backups
-// and ongoing tasks when it calls New. A Set runs the jobs of one open database: Reconcile starts
-// and stops them to match a version of the database record, and Close stops them all. States
-// reports the jobs on this node, and Tasks (status.go) reports the tasks in the cluster.
+// Start at Job and Definition (table.go). A Job yields its Definitions for a database, as Go
+// values. The built-in jobs have a file each; the server adds jobs for subscriptions, backups and
+// ongoing tasks when it calls New. A Set runs the jobs of one open database: Reconcile starts and
+// stops them to match a version of the database record, and Close stops them all. States reports
+// the jobs on this node, and Tasks (status.go) reports the tasks in the cluster.
 //
 // Each enabled job has one goroutine (runner.go), which runs passes on a timer. Close waits for it.
 // The logic of the larger passes is in separate packages: expiry, rollup and tombstone.

@@ -15,8 +15,8 @@ var expiration = Job{
 	FailureMessage:       "failed to delete expired documents",
 }
 
-// planDueDocuments returns the function that FromRecord uses to plan a job that processes the
-// documents whose time has come. kind selects which time: @expires or @refresh.
+// planDueDocuments returns FromRecord's plan function for a job that processes due documents. kind
+// selects which time: @expires or @refresh.
 //
 // A pass that has processed nothing does not advance the position, so that an idle task adds no
 // Raft entries. Neither does a pass that stopped at the configured limit, because due documents may

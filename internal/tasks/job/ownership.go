@@ -259,8 +259,8 @@ func (t *Task) autoSave(ctx context.Context) {
 	}
 }
 
-// staysUnsaved sleeps for wait, and reports whether the progress made before the call is still
-// unsaved.
+// staysUnsaved sleeps for the given duration, and reports whether the progress made before the call
+// is still unsaved.
 func (t *Task) staysUnsaved(ctx context.Context, wait time.Duration) bool {
 	if t.name.Kind == state.SubscriptionKind {
 		wait = max(wait, saveGrace)

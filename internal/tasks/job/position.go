@@ -44,8 +44,8 @@ func lastBackupTime(position string) string {
 	return status.LastBackup.Format(time.RFC3339)
 }
 
-// ProgressWithPosition returns the encoded progress of t with another position, and no longer
-// marked as failing, for use as state.ChangeTask.Restart.
+// ProgressWithPosition returns the encoded progress of t with a new position, and no longer marked
+// as failing, for use as state.ChangeTask.Restart.
 func (s *Set) ProgressWithPosition(t TaskStatus, position string) (progress []byte, err error) {
 	t.Progress.Position, t.Progress.Failing = position, false
 	return s.options.encodeProgress(t.Task.TaskName, t.Progress)

@@ -32,9 +32,9 @@ type Failure struct {
 	Message string
 }
 
-// withRun returns p updated with the result of a pass on the node that nodeTag names. If the pass
-// processed nothing, and ended as the previous one did, without an error or with the same error, p
-// is unchanged and so costs no Raft entry.
+// withRun returns p updated with the result of a pass on the given node. If the pass processed
+// nothing, and ended as the previous one did, without an error or with the same error, p is
+// unchanged and so costs no Raft entry.
 func (p Progress) withRun(run Run, nodeTag string) Progress {
 	if run.Done > 0 {
 		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()

@@ -38,7 +38,8 @@ func (l *runnerList) add(r *runner) {
 	l.list, l.byName[r.name] = append(l.list, r), r
 }
 
-// New returns the jobs of a database: the built-in ones, followed by extra. None has started yet.
+// New returns the jobs of a database: the built-in ones, followed by the extra ones. None has
+// started yet.
 func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtin, extra), o) }
 
 func newSet(table []Job, o Options) *Set {

@@ -36,9 +36,9 @@ var builtin = []Job{
 type Job struct {
 	Name      string // shown in status output; also the Kind in the names of the job's tasks
 	Placement Placement
-	// Definitions yields the definitions that a database has for this job, in the order in which
-	// status output lists them. Most jobs yield exactly one (see FromRecord); a kind such as
-	// backups yields any number.
+	// Definitions yields a database's definitions of this job, in the order in which status output
+	// lists them. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any
+	// number.
 	Definitions func(d *state.Database) iter.Seq[Definition]
 	// Seek returns the position for a starting point given by an operator, or a
 	// *StartingPointError. If Seek is nil, the task can restart only from the beginning.
@@ -69,10 +69,9 @@ type Definition struct {
 	Plan func(o Options) (Plan, error)
 }
 
-// FromRecord returns Job.Definitions for a job that runs once for each database, and that a
-// property of the database record configures. plan receives the JSON of the property; empty and
-// null mean that the job is not configured. An empty property name means that the job has no
-// configuration.
+// FromRecord returns Job.Definitions for a job that runs once for each database and is configured
+// by a property of the database record. plan receives the JSON of the property; empty and null mean
+// that the job is not configured. An empty property name means that the job has no configuration.
 func FromRecord(
 	property string, plan func(o Options, config []byte) (Plan, error),
 ) func(*state.Database) iter.Seq[Definition] {
@@ -100,7 +99,7 @@ type namedDefinition struct {
 	name state.TaskName
 }
 
-// replaces reports whether def is a new version of the task old: it has the same kind, and either
+// replaces reports whether def is a new version of the old task: it has the same kind, and either
 // the same name or, if the task was renamed, the same Key.
 func (def namedDefinition) replaces(old namedDefinition) bool {
 	isRenamed := def.Key != 0 && def.Key == old.Key
@@ -114,7 +113,7 @@ func (def namedDefinition) detached() namedDefinition {
 	return def
 }
 
-// namedDefinitions yields the definitions that d has for j, with their full names.
+// namedDefinitions yields the definitions of j in d, with their full names.
 func (j *Job) namedDefinitions(d *state.Database) iter.Seq[namedDefinition] {
 	return func(yield func(namedDefinition) bool) {
 		for def := range j.Definitions(d) {

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// MissingError reports a file that a target does not have.
+// MissingError reports a file missing from a target.
 type MissingError struct{ Location, Name string }
 
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }

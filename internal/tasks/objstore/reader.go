@@ -2,7 +2,7 @@ package objstore
 
 import "io"
 
-// ReadCloser returns an io.ReadCloser whose Read calls read, and whose Close calls closeFunc.
+// ReadCloser returns an io.ReadCloser implemented by the two functions.
 func ReadCloser(read func(p []byte) (int, error), closeFunc func() error) io.ReadCloser {
 	return readCloser{read, closeFunc}
 }

@@ -107,8 +107,8 @@ func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, err
 	}
 }
 
-// Get returns a reader that reopens the file after a read error. from and length always describe
-// the part of the range that has not been read yet, so the new request continues there.
+// Get returns a reader that reopens the file after a read error. The range (from, length) always
+// describes the unread part, so the new request continues there.
 func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	var body io.ReadCloser // nil after a read error
 	open := func() (err error) {

@@ -41,10 +41,10 @@ type Session struct {
 	lastRefusal time.Time // when a *RefusedError last caused a renewal
 }
 
-// credentials is a Destination whose settings have been completed with the secret that SecretName
-// names and with the output of its Script. serial increases with each renewal. renewAt is the time
-// at which the credentials are due for renewal. expires is the time at which they become invalid,
-// or zero if that is unknown.
+// credentials is a Destination whose settings have been completed with the secret named by
+// SecretName and with the output of its Script. serial increases with each renewal. renewAt is the
+// time at which the credentials are due for renewal. expires is the time at which they become
+// invalid, or zero if that is unknown.
 type credentials struct {
 	Destination
 	serial           int

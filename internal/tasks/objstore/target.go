@@ -22,9 +22,9 @@ type Target interface {
 	// may or may not exist. If keepUntil is not zero, S3 and Azure put an object lock on a new
 	// file, which prevents its deletion until then. The other targets ignore keepUntil.
 	Put(ctx context.Context, name string, c Content, keepUntil time.Time) error
-	// Get opens length bytes at offset from, or the rest of the file if length is -1. If the file
-	// ends earlier, so does the reader, without an error. Get returns a *MissingError if the file
-	// does not exist. ctx also applies to the reader.
+	// Get opens length bytes at the given offset, or the rest of the file if length is -1. If the
+	// file ends earlier, so does the reader, without an error. Get returns a *MissingError if the
+	// file does not exist. ctx also applies to the reader.
 	Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error)
 	// List yields the files whose names start with prefix, at any depth, in no particular order. It
 	// stops at the first error.

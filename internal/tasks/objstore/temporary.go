@@ -11,8 +11,9 @@ import (
 // inProgressSuffix marks a file that is still being written to a local folder or an SFTP server.
 const inProgressSuffix = ".in-progress"
 
-// TemporaryName returns a name for a file that is being written. The name includes now, because
-// Target.Sweep deletes such files by age and not every file system reports the age of a file.
+// TemporaryName returns a name for a file that is being written. The name includes the time,
+// because Target.Sweep deletes such files by age and not every file system reports the age of a
+// file.
 func TemporaryName(now time.Time) string {
 	return fmt.Sprintf("rookery-%d-%s%s", now.Unix(), rand.Text()[:12], inProgressSuffix)
 }

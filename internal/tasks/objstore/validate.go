@@ -89,9 +89,9 @@ func (d Destination) secretName() string {
 
 const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// isValidName reports whether text has between minLen and maxLen bytes, all in allowed. Bucket,
-// region and account names become part of a host name, where a character such as "/" could direct
-// requests to another host.
+// isValidName reports whether text has between minLen and maxLen bytes, all from the allowed set.
+// Bucket, region and account names become part of a host name, where a character such as "/" could
+// direct requests to another host.
 func isValidName(text, allowed string, minLen, maxLen int) bool {
 	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""
 }

@@ -42,7 +42,7 @@ func hash(texts ...string) string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// receiptID returns the ID of the document that records that a message with m's ID was stored.
+// receiptID returns the ID of the receipt for m's message ID.
 func (s checkpointStore) receiptID(m *consume.Message) string {
 	return string(s) + hash(m.Queue, m.Source, m.ID)
 }

@@ -118,10 +118,10 @@ func (s *Script) check(field string, engine *script.Engine) error {
 	return nil
 }
 
-// findScript returns the script with which to retry a dead letter that came from queue and failed
-// in the script called name. The definition may have changed since then, so it prefers the enabled
-// script that now reads queue, and falls back to the enabled script with that name. It returns nil
-// if there is neither.
+// findScript returns the script with which to retry a dead letter, given its queue and the name of
+// the script that failed. The definition may have changed since then, so it prefers the enabled
+// script that now reads that queue, and falls back to the enabled script with that name. It returns
+// nil if there is neither.
 func (d *Definition) findScript(queue, name string) *Script {
 	i := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
 	if i < 0 {

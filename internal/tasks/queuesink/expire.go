@@ -39,10 +39,10 @@ func (s *sink) expireReceipts(ctx context.Context, onProgress func(backlog int64
 	}
 }
 
-// findExpiredReceipts returns delete commands for the expired receipts whose etags are greater than
-// after, and the etag from which to continue. It stops at the first unexpired receipt, since
-// receipts are in the order in which they were written or replicated. more reports that it stopped
-// at expireBatchMax or expireScanMax instead, so that the caller should call it again.
+// findExpiredReceipts returns delete commands for the expired receipts after the given etag, and
+// the etag from which to continue. It stops at the first unexpired receipt, since receipts are in
+// the order in which they were written or replicated. more reports that it stopped at
+// expireBatchMax or expireScanMax instead, so that the caller should call it again.
 func (s *sink) findExpiredReceipts(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
 	cutoff, scanned := s.Now().Add(-s.Definition.Window()), 0
 	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {

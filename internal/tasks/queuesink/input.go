@@ -91,7 +91,7 @@ func (p *program) parseBody(m *consume.Message) (jsondoc.Doc, error) {
 }
 
 // messageArgs returns the script arguments for m. There is one, named "message", which the script
-// sees as $message. It has the message's ID, key, headers and position, but not its body.
+// sees as $message. It contains the message's ID, key, headers and position, but not its body.
 func messageArgs(m *consume.Message) (jsondoc.Doc, error) {
 	fields := map[string]any{
 		"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil,

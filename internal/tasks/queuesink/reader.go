@@ -25,7 +25,7 @@ type reader struct {
 }
 
 // read connects to the broker, and stores batches until an error occurs. It calls onProgress after
-// each batch, except for a batch that a failed consumer still had (consume.Batch.Draining), which
+// each batch, except for a batch left over from a failed consumer (consume.Batch.Draining), which
 // does not show that the broker works.
 func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error {
 	consumer, err := r.Consumer(r.program.Queues)

@@ -37,9 +37,9 @@ type Options struct {
 // Replicas is the subset of *replication.Set that a sink uses.
 type Replicas interface {
 	feed.Replicas
-	// WrittenElsewhere returns a change vector with the last write that each connected replica has
-	// made itself. complete reports whether all replicas are connected. changed is closed when
-	// either result may have changed.
+	// WrittenElsewhere returns a change vector with each connected replica's last local write.
+	// complete reports whether all replicas are connected. changed is closed when either result may
+	// have changed.
 	WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{})
 }
 

@@ -53,7 +53,7 @@ func (s Status) position() string {
 type Restart string
 
 // RestartAt returns a task position (an encoded Status) that makes a sink ignore its stored offsets
-// and read from start.
+// and read from the given starting point.
 func RestartAt(start consume.Start, now time.Time) string {
 	return Status{Restart: Restart(string(start) + "@" + strconv.FormatInt(now.UnixNano(), 10))}.position()
 }
@@ -134,7 +134,7 @@ func (s *statusTracker) setDeliveries(script string, n int) {
 	})
 }
 
-// pruneDeliveries drops the counts of scripts that the sink no longer has.
+// pruneDeliveries drops the counts of removed scripts.
 func (s *statusTracker) pruneDeliveries(scripts []Script) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -85,8 +85,8 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, send sender) (str
 }
 
 // doLoginRequest sends one request of the login protocol. It accepts status 200, and status 421
-// (Misdirected Request), which means that the request was encrypted to an outdated public key and
-// whose body has the current one. Any other status causes a *RefusedError.
+// (Misdirected Request), which means that the request was encrypted to an outdated public key; its
+// body contains the current one. Any other status causes a *RefusedError.
 func doLoginRequest(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await blocks until n other replicas durably have the writes that upTo covers, which are the
-// writes of the replica that upTo names, up to its etag. A replica counts only if isEligible
-// accepts its tag at that moment. The only error is the error of ctx, or context.Canceled if the
-// Set is closed; confirmed is then the number of replicas that had confirmed.
+// Await blocks until n other replicas durably have the writes covered by upTo, a change vector
+// entry for the writing replica. A replica counts only if isEligible accepts its tag at that
+// moment. The only error is ctx.Err(), or context.Canceled if the Set is closed; confirmed is then
+// the number of replicas that had confirmed.
 func (s *Set) Await(
 	ctx context.Context, upTo changevector.Entry, n int, isEligible func(tag string) bool,
 ) (confirmed int, err error) {
@@ -21,9 +21,9 @@ func (s *Set) Await(
 	return confirmed, err
 }
 
-// awaitConfirmation returns when done reports true. It calls done with s.mu held, at once and after
-// each confirmation. The wait is listed in s.waits, so that a mentor stops pacing a catch-up if the
-// wait lasts too long (see isNeededForWrites).
+// awaitConfirmation returns when the done callback reports true. It calls done with s.mu held, at
+// once and after each confirmation. The wait is listed in s.waits, so that a mentor stops pacing a
+// catch-up if the wait lasts too long (see isNeededForWrites).
 func (s *Set) awaitConfirmation(ctx context.Context, done func() bool) error {
 	since := s.opts.Now()
 	s.mu.Lock()
@@ -60,8 +60,8 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 	return s.confirmed
 }
 
-// countConfirmedLocked returns the number of other replicas that isEligible accepts and that have
-// the writes that upTo covers.
+// countConfirmedLocked returns the number of other eligible replicas that have the writes covered
+// by upTo.
 func (s *Set) countConfirmedLocked(upTo changevector.Entry, isEligible func(tag string) bool) (n int) {
 	for tag, l := range s.links {
 		if l.hasWritesUpTo(upTo) && isEligible(tag) {

@@ -55,8 +55,9 @@ func (b *backlog) add(now time.Time, etag, bytes int64) {
 	b.samples = kept
 }
 
-// trim drops the samples that are not needed to compute the lag after upto or any later etag. It
-// keeps the first sample, and the last one before upto, from which lagAfter interpolates.
+// trim drops the samples that are not needed to compute the lag after the given etag or any later
+// one. It keeps the first sample, and the last one before that etag, from which lagAfter
+// interpolates.
 func (b *backlog) trim(upto int64) {
 	i, _ := slices.BinarySearchFunc(b.samples, upto, compareSample)
 	if i = min(i, len(b.samples)-1); i > 2 {

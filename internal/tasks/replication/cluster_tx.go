@@ -43,10 +43,10 @@ func (s *Set) appliedTransactions() string {
 	return s.appliedTxVector
 }
 
-// learnTransactions records that another replica has sent all changes that resulted from applying
-// the cluster-wide transactions that vectorText covers. It then adds to the known vector the
-// transactions for which all other replicas have done so (step 3 at the top of the file). known is
-// this replica's current known vector.
+// learnTransactions records that another replica has sent all changes made by the cluster-wide
+// transactions in vectorText. It then adds to the known vector the transactions for which all other
+// replicas have done so (step 3 at the top of the file). known is this replica's current known
+// vector.
 func (s *Set) learnTransactions(ctx context.Context, replica, vectorText string, known changevector.Vector) error {
 	sent, err := parseVector(vectorText)
 	if err != nil || len(sent) == 0 {

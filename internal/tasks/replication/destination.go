@@ -76,7 +76,8 @@ func (d *destination) findStream(paths []string) *stream {
 	return nil
 }
 
-// advance raises the stream's positions to upto, and reports whether any of them changed.
+// advance raises the stream's positions to the given etags, and reports whether any of them
+// changed.
 func (s *stream) advance(upto map[string]int64) (changed bool) {
 	for replica, etag := range upto {
 		if etag > s.Upto[replica] {

@@ -11,8 +11,8 @@
 //   - A change, also called a row, is one entry of the change feed: a document, a tombstone, a
 //     revision, a group of counters, a time series segment, and so on. An item is a change as it is
 //     encoded in a batch.
-//   - A content is the data of an attachment. It is identified by its hash, and is transferred
-//     separately from the changes that refer to it.
+//   - A blob, called Content in identifiers, is the data of an attachment. It is identified by its
+//     hash, and is transferred separately from the changes that refer to it.
 //   - A position is an etag in one replica's change feed. Within a group it is a pair of etags
 //     (bundle.Position): one for the source's own writes, and one for the writes of other replicas,
 //     which the source relays.

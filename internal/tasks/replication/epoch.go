@@ -53,8 +53,7 @@ type epochGuard struct {
 	decided    bool
 	nextID     string // the ID of the next epoch, if writerID has already announced it to another cluster
 	epochAfter int64  // the etag after which this process's latest epoch begins; 0 if it has started none
-	// the highest etag that a peer has, or a task has processed, and that the files lack; 0 if
-	// there is none
+	// the highest etag known to a peer or task but missing from the files; 0 if there is none
 	lostEtag int64
 	fork     *forkCommand // the repair of reused etags (see fork.go), if one is planned and not yet committed
 	// runFork is committing the fork
@@ -70,7 +69,7 @@ type epochGuard struct {
 	// no earlier session can still store a batch.
 	confirmed    map[string]bool
 	attempted    map[string]bool  // the first handshake has ended, whatever the result
-	changed      chan struct{}    // closed and replaced when attempted grows
+	changed      chan struct{}    // closed and replaced when the attempted map grows
 	sent         map[string]int64 // the highest position sent since the database was opened
 	acknowledged map[string]int64 // the highest sent position that the peer has acknowledged
 }

@@ -20,9 +20,9 @@ type exporter struct {
 	// when the session began. Each batch carries it, so that the remote replica can detect that it
 	// was rolled back (see epochGuard.verifyExternal).
 	furthest int64
-	// allowedContents has one entry per unacknowledged batch or offer, oldest first, with the
-	// contents that its items refer to. The receiver may request only the contents in the first
-	// entry, so that it cannot obtain the attachments of documents outside its paths.
+	// allowedContents has one entry per unacknowledged batch or offer, oldest first, with the blobs
+	// that its items refer to. The receiver may request only the blobs in the first entry, so that
+	// it cannot obtain the attachments of documents outside its paths.
 	allowedContents []map[blob.Hash]bool
 }
 
@@ -172,7 +172,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 	return ctx.Err()
 }
 
-// handleAck records an acknowledgement, and sends the contents that it requests.
+// handleAck records an acknowledgement, and sends the requested blobs.
 func (e *exporter) handleAck(a externalAck) error {
 	if a.Answered < e.lastAck.Answered || a.Answered > e.requestsSent {
 		return refusedf("an acknowledgment matches no batch that was sent")

@@ -27,17 +27,16 @@ type importer struct {
 	positionKey string
 	ack         externalAck
 	groupMark   string // the last externalAck.GroupMark that was sent
-	// unreplicated holds the positions in the sender's feed whose changes this replica has stored,
-	// but no second replica of this group has yet. It keeps at most two: the newest, and the
-	// oldest, so that the safe position (externalAck.Safe) advances even while batches keep
-	// arriving.
+	// unreplicated holds the positions in the sender's feed whose changes are stored here, but not
+	// yet on a second replica. It keeps at most two: the newest, and the oldest, so that the safe
+	// position (externalAck.Safe) advances even while batches keep arriving.
 	unreplicated []pendingPosition
 
 	// isRestricted is set if this side limits the paths in either direction. The other side is then
-	// not trusted with all documents. It must prove that it has a content (see missingContents),
-	// and its change vectors are checked more strictly (see applyBatch).
+	// not trusted with all documents. It must prove that it has a blob (see missingContents), and
+	// its change vectors are checked more strictly (see applyBatch).
 	isRestricted bool
-	transferred  map[blob.Hash]bool // contents that the sender has transferred in this session
+	transferred  map[blob.Hash]bool // blobs transferred in this session
 }
 
 // pendingPosition is a stored position in the sender's feed. It becomes safe once another replica
@@ -162,8 +161,8 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 
 // applyBatch validates and stores a batch. It takes two precautions with a restricted sender (see
 // isRestricted). It removes all holders but the sender's own group from the change vectors. It also
-// does not accept change vectors that name writes of this group's other replicas that have not
-// arrived here (see store).
+// does not accept change vectors that name writes not yet received from this group's other replicas
+// (see store).
 func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	h, items, err := decodeExternalBatch(body, im.inFlow)
 	if err != nil {
@@ -187,8 +186,7 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	}
 	for {
 		err = im.store(ctx, cmd)
-		// Try again if a content that fetch found to be stored here was deleted before the batch
-		// was written.
+		// Try again if a blob that fetch found locally was deleted before the batch was written.
 		if _, isMissing := errors.AsType[*blob.MissingError](err); !isMissing {
 			break
 		}
@@ -206,7 +204,7 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// store fetches the missing contents of a batch, and stores the batch.
+// store fetches the missing blobs of a batch, and stores the batch.
 //
 // A *bundle.AheadError means that the batch refers to a write of this group that this replica does
 // not have. Usually that write is on its way from another replica, so store retries. After
@@ -229,8 +227,8 @@ func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) e
 	}
 }
 
-// fetch requests the contents that this replica lacks. It drops attachments whose contents the
-// sender no longer has: their documents have changed since, and will be sent again.
+// fetch requests the blobs that this replica lacks. It drops attachments whose blobs the sender no
+// longer has: their documents have changed since, and will be sent again.
 func (im *importer) fetch(
 	ctx context.Context, uploads *database.Uploads, items []bundle.ValidatedItem,
 ) (map[blob.Hash]*bundle.Content, error) {
@@ -264,10 +262,10 @@ func (im *importer) fetch(
 	return contents, uploads.Flush(ctx, slices.Collect(maps.Values(contents)))
 }
 
-// missingContents returns one attachment for each content that the sender has to transfer. A
-// restricted sender must transfer even a content that is stored here, unless the same document has
-// it already or the sender has transferred it in this session. Otherwise knowing a hash would give
-// the sender access to the attachments of documents that it may not see.
+// missingContents returns one attachment for each blob that the sender has to transfer. A
+// restricted sender must transfer even a blob that is stored here, unless the same document has it
+// already or the sender has transferred it in this session. Otherwise knowing a hash would give the
+// sender access to the attachments of documents that it may not see.
 //
 // mutation.TrustHash is a deliberate bug that only mutation tests enable.
 func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
@@ -295,7 +293,7 @@ func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bund
 	})
 }
 
-// fetchOne receives the next of the requested contents, which must be the content of a. ok is false
+// fetchOne receives the next requested blob, which must belong to the given attachment. ok is false
 // if the sender no longer has it.
 func (im *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bundle.Attachment) (c bundle.Content, ok bool, err error) {
 	remaining := a.Length

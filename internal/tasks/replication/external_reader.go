@@ -52,7 +52,7 @@ type externalReader struct {
 	backlogEnd, offeredUpTo int64
 	present                 []int64 // ascending etags of offered documents that the receiver has
 
-	// contents, isAtEnd and pause describe the last batch. contents has the hashes of its
+	// contents, isAtEnd and pause describe the last batch. contents holds the hashes of its
 	// attachments.
 	contents map[blob.Hash]bool
 	isAtEnd  bool          // the reader is at the end of the feed
@@ -117,7 +117,7 @@ func (r *externalReader) next() (b batch, err error) {
 	return b, err
 }
 
-// collect adds the changes up to the etag upto to b. ended is false if the batch is full. It
+// collect adds the changes up to the given etag to b. ended is false if the batch is full. It
 // returns errDelayed at the first change that is younger than r.delay.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
@@ -200,7 +200,7 @@ func (r *externalReader) checkpointInterval() time.Duration {
 	return max(checkpointIntervalMin, r.delay/(checkpointsMax/2))
 }
 
-// addCheckpoint records a checkpoint at the etag last, unless the previous one is too recent. If
+// addCheckpoint records a checkpoint at the given etag, unless the previous one is too recent. If
 // nothing was written since the newest pending checkpoint, it updates that checkpoint instead. If
 // checkpointsMax are pending, it replaces the newest.
 //
@@ -247,9 +247,9 @@ func (r *externalReader) passCheckpoints(last int64) {
 // replicas if it has more than one (see externalAck.Safe). replicated is the etag up to which a
 // second replica of this group has this replica's writes.
 //
-// The positions in the feeds of the other replicas come from the latest passed checkpoint whose
-// etag is at most safe and whose needsEtag is at most replicated. They are missing if there is no
-// such checkpoint. The call removes that checkpoint and the earlier ones.
+// The positions in the feeds of the other replicas come from the latest passed checkpoint with etag
+// <= safe and needsEtag <= replicated. They are missing if there is no such checkpoint. The call
+// removes that checkpoint and the earlier ones.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {

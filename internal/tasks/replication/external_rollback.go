@@ -146,7 +146,7 @@ func (x *exchange) recordGroupMark(text string) {
 	})
 }
 
-// mergeMarks adds the marks in text to those in marks, and reports whether any was new. It changes
+// mergeMarks merges the marks in text into *marks, and reports whether any was new. It changes
 // nothing if the result would have more than marksPerDestinationMax entries.
 func mergeMarks(marks *string, text string) bool {
 	current, _ := changevector.Parse(*marks)
@@ -160,7 +160,7 @@ func mergeMarks(marks *string, text string) bool {
 }
 
 // beginResendIfRolledBack prepares the exporter for a destination that was or may have been rolled
-// back, and has not caught up since. Up to the etag last, the reader then sends even the changes
+// back, and has not caught up since. Up to the given etag, the reader then sends even the changes
 // that list the destination as a holder, because the destination may have lost them. If the
 // rollback is certain, the destination has documents, and tombstones that it needs again have been
 // purged, MissedDeletes is set.
@@ -242,7 +242,7 @@ func (g *epochGuard) verifyExternal(ctx context.Context, position int64) error {
 	return g.runFork(ctx)
 }
 
-// endResendIfComplete records that the destination has caught up after a rollback, if the etag safe
+// endResendIfComplete records that the destination has caught up after a rollback, if the safe etag
 // covers all changes that had to be resent.
 func (e *exporter) endResendIfComplete(safe int64) {
 	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {

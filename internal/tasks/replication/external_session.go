@@ -32,8 +32,8 @@ type exchange struct {
 
 	acks            chan externalAck // to the exporter; capacity acksMax
 	requests        chan message     // batches and offers for the importer; capacity inFlightMax
-	chunks          chan message     // to the importer, while it waits for contents
-	pendingContents atomic.Int64     // contents that were requested and are not complete yet
+	chunks          chan message     // to the importer, while it waits for blobs
+	pendingContents atomic.Int64     // blobs that were requested and are not complete yet
 }
 
 type message struct {
@@ -51,12 +51,12 @@ type externalAck struct {
 	// Furthest is set only in the first message. It is the highest Stored that the receiver has
 	// reached for the sending replica, through any task; see epochGuard.verifyExternal.
 	Furthest int64    `json:",omitempty"`
-	Wants    []string `json:",omitempty"` // hashes of the contents that the receiver requests
+	Wants    []string `json:",omitempty"` // hashes of the blobs that the receiver requests
 	// in response to an offer, one byte per document: 1 if the receiver has it
 	Has  []byte `json:",omitempty"`
 	Mark string `json:",omitempty"` // the receiver's high-water mark
-	// GroupMark has the last etags that the receiver knows of all replicas of its group; see
-	// importer.reportGroupMark. A message that has it has no other content.
+	// GroupMark holds the last known etag of each replica in the receiver's group; see
+	// importer.reportGroupMark. It is always sent alone.
 	GroupMark string `json:",omitempty"`
 }
 

@@ -208,7 +208,7 @@ func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []
 }
 
 // advance records the progress of the destination of x. stored is the new value of peer.storedEtag,
-// and upto has the new positions for the session's stream, by replica ID.
+// and upto holds the new positions for the session's stream, by replica ID.
 func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -231,8 +231,8 @@ func (e *externalState) recordAck(p *peer) {
 	p.Acknowledged, p.isChanged = e.set.opts.Now(), true
 }
 
-// recordsSince returns the records whose sequence numbers are greater than after, up to about
-// recordsBytesMax, and the value of after for the next call.
+// recordsSince returns the records after the given sequence number, up to about recordsBytesMax,
+// and the sequence number for the next call.
 func (e *externalState) recordsSince(after int64) (records []json.RawMessage, next int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -316,8 +316,8 @@ func (e *externalState) deliveredEtag(groupID string) (etag int64) {
 	return etag
 }
 
-// minPosition returns the lowest position of any destination in this replica's feed, but at most
-// last.
+// minPosition returns the lowest position of any destination in this replica's feed, capped at the
+// given etag.
 func (e *externalState) minPosition(last int64) int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -96,9 +96,9 @@ const (
 	loadStallTimeout = 30 * time.Second
 
 	// stagingStallTimeout is how long Set.Stage keeps an upload waiting while this node sends no
-	// chunk of any content.
+	// chunk of any blob.
 	stagingStallTimeout = 15 * time.Second
-	// stagedLifetime is how long a staged content waits for its document, and stagedMax is how many
+	// stagedLifetime is how long a staged blob waits for its document, and stagedMax is how many
 	// may wait in one database. Each takes a goroutine and its size on the disk.
 	stagedLifetime = 10 * time.Minute
 	stagedMax      = 1024
@@ -122,8 +122,8 @@ const (
 	externalIdleTimeout = 30 * time.Second
 	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
-	// aheadWaitMax is how long an external batch waits if its change vectors name a write of
-	// another replica of this group that has not arrived here yet (see importer.store).
+	// aheadWaitMax is how long an external batch waits if its change vectors name a write not yet
+	// received from another replica of this group (see importer.store).
 	aheadWaitMax = 3 * relayDelay
 	// progressInterval is how often new progress is stored and shared with the other replicas.
 	// Without progress, a destination's record is refreshed every seenInterval.
@@ -143,8 +143,8 @@ const (
 	// receiver can send before the sender has to read one, so that the goroutine that reads the
 	// connection does not block.
 	acksMax = 8
-	// contentRequestsMax limits the contents requested at once. transferredContentsMax limits the
-	// received contents that a session remembers.
+	// contentRequestsMax limits the blobs requested at once. transferredContentsMax limits the
+	// received blobs that a session remembers.
 	contentRequestsMax     = 4096
 	transferredContentsMax = 64 << 10
 	// recordsBytesMax is the approximate limit for the destination records in a batch within the

@@ -36,8 +36,8 @@ type link struct {
 	throttle    linkThrottle
 }
 
-// LinkState is the status of the link to one other replica, the receiver. Its etags are those of
-// the local replica.
+// LinkState is the status of the link to one other replica, the receiver. Its etags refer to the
+// local replica.
 //
 // Acknowledged and Durable both describe this replica's own writes. Acknowledged is the position in
 // the change feed that the receiver has acknowledged, and advances with every batch. Durable comes
@@ -351,8 +351,8 @@ func (s *session) idle(ctx context.Context) error {
 }
 
 // await waits for an acknowledgement, a connection error, or a change of the destination records or
-// change vectors that batch headers carry. If written is not nil, it also returns when written is
-// closed, and when it is time to relay changes or advance the consumer.
+// change vectors that batch headers carry. If the written channel is not nil, it also returns when
+// that channel is closed, and when it is time to relay changes or advance the consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
 	wait, ok := s.reader.timeUntilRelay()

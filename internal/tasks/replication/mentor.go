@@ -195,7 +195,7 @@ func (t *mentorTurn) recordBatch(r *receiver, complete bool) {
 	t.updateIfHolder(r, func() { t.complete, t.partial = complete, !complete })
 }
 
-// release ends r's turn. It also clears complete, so that a source that connects afterwards no
+// release ends r's turn. It also clears t.complete, so that a source that connects afterwards no
 // longer gets turnNotNeeded: the replica may have been partitioned in the meantime, and may need a
 // mentor again.
 func (t *mentorTurn) release(r *receiver) {

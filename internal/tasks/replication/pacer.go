@@ -9,7 +9,7 @@ import (
 )
 
 // Pacer slows the feeding of replicas while the mentor's node is serving clients. It spaces out the
-// steps of feeding, each of which sends one batch or one chunk of a content. All databases of a
+// steps of feeding, each of which sends one batch or one chunk of an attachment. All databases of a
 // node share one Pacer, because they share the CPU and the disk. If Options.Pacer is nil, feeding
 // never waits. A Pacer is safe for concurrent use.
 type Pacer struct {

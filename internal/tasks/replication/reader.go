@@ -207,13 +207,13 @@ func isHiLo(c *bundle.Change) bool {
 	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
 }
 
-// collect adds to b the changes in (*at, upto] that wanted accepts, and advances *at. It returns
-// false if it stopped because the batch is full.
+// collect adds to b the changes in (*at, upto] accepted by the predicate, and advances *at. It
+// returns false if it stopped because the batch is full.
 //
-// at is either &r.at.Own or &r.at.Relayed. With the latter, collect also adds the late changes that
-// wanted rejects, because the receiver may lack them although its known vector covers them (see
-// bundle.Change.IsLate). It never adds the changes that r.present, r.staleUpTo or r.isOldBuild rule
-// out.
+// The pointer is either &r.at.Own or &r.at.Relayed. With the latter, collect also adds the late
+// changes rejected by the predicate, because the receiver may lack them although its known vector
+// covers them (see bundle.Change.IsLate). It never adds the changes that r.present, r.staleUpTo or
+// r.isOldBuild rule out.
 func (r *reader) collect(
 	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
 ) (ended bool, err error) {

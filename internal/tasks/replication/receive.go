@@ -172,8 +172,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	for {
 		err := r.store(ctx, cmd)
 		if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
-			// Try again: a content that fetch found to be stored here was deleted before the batch
-			// was written.
+			// Try again: a blob that fetch found locally was deleted before the batch was written.
 			continue
 		}
 		if err != nil {
@@ -198,7 +197,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogDetector.observe(r.source.Replica, moreToCome, r.set.opts.Now())}, nil
 }
 
-// store fetches the missing contents of a batch, and stores the batch.
+// store fetches the missing blobs of a batch, and stores the batch.
 func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) error {
 	uploads := r.set.opts.DB.NewUploads()
 	defer uploads.Close()
@@ -210,7 +209,7 @@ func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) er
 	return retryWhileDiskFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 
-// write stores a batch whose contents are available, unless a census has run since the source was
+// write stores a batch whose blobs are available, unless a census has run since the source was
 // accepted, or the batch's settled vector shows that this replica needs one. If the batch has a
 // known vector, write records it and advances the settled vector.
 func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) error {
@@ -228,8 +227,8 @@ func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) er
 	return r.set.advanceSettled(ctx, cmd.Out)
 }
 
-// fetch fetches the contents that this replica lacks. lost has the hashes of the contents that the
-// source no longer has, because their documents have changed since.
+// fetch fetches the blobs that this replica lacks. It reports as lost the hashes of blobs that are
+// gone from the source because their documents have changed since.
 func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items []bundle.Item) (contents map[blob.Hash]*bundle.Content, lost map[blob.Hash]bool, err error) {
 	contents, lost = map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
 	for i := range items {
@@ -267,8 +266,8 @@ type ContentRequest struct {
 	Nonce             string `json:",omitempty"`
 }
 
-// fetchOne fetches a content from the source, on a connection of its own. ok is false if the source
-// no longer has it, because the document has changed since. For an unencrypted database, the source
+// fetchOne fetches a blob from the source, on a connection of its own. ok is false if the source no
+// longer has it, because the document has changed since. For an unencrypted database, the source
 // reports that with a refusal (see SendContent).
 func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h blob.Hash) (c bundle.Content, ok bool, err error) {
 	rawConn, err := r.set.opts.Dial(ctx, r.source.Tag, ContentService)

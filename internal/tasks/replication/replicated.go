@@ -46,9 +46,9 @@ func (s *Set) ReplicatedToAll() int64 {
 	return etag
 }
 
-// WrittenElsewhere returns a change vector with the last write that each connected replica had made
-// itself, as of its last acknowledgement. complete reports that all replicas are connected. changed
-// is closed when either result may have changed.
+// WrittenElsewhere returns a change vector with each connected replica's last local write, as of
+// its last acknowledgement. complete reports that all replicas are connected. changed is closed
+// when either result may have changed.
 func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

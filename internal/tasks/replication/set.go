@@ -157,7 +157,7 @@ func readLastEtag(db *database.DB) (last int64, err error) {
 
 // SetMembers replaces the set of replicas to replicate with.
 //
-// The replicas in leaving are sent nothing, but may still hand over changes that only they have.
+// Leaving replicas are sent nothing, but may still hand over changes that only they have.
 // Tombstones are retained for them as for offline members, so that their old changes are checked
 // against later deletes.
 func (s *Set) SetMembers(members []Member, leaving ...Member) {

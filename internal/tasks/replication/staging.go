@@ -16,21 +16,21 @@ import (
 )
 
 // A replica applies changes in order, and applies a document only when it has the contents of the
-// document's attachments. If it fetched a large content when the document arrived, all later writes
-// would wait for that transfer. Large contents are therefore staged: the other replicas fetch a
-// content after a client has uploaded it, and before the command that attaches it gets its etag.
-// Only that client's request waits. Staging is an optimization: a replica that lacks a content when
-// the document arrives fetches it then.
+// document's attachments. If it fetched a large blob when the document arrived, all later writes
+// would wait for that transfer. Large blobs are therefore staged: the other replicas fetch a blob
+// after a client has uploaded it, and before the command that attaches it gets its etag. Only that
+// client's request waits. Staging is an optimization: a replica that lacks a blob when the document
+// arrives fetches it then.
 
-// StagingService asks a replica to fetch a content that is not attached yet. The request is a
+// StagingService asks a replica to fetch a blob that is not attached yet. The request is a
 // ContentRequest, which ReadContentRequest reads.
 const StagingService = "replicate/staging"
 
-// errNotStaged reports that a replica has declined to stage a content, or could not get it.
+// errNotStaged reports that a replica has declined to stage a blob, or could not get it.
 var errNotStaged = errors.New("the content was not staged")
 
-// staging holds the contents that other replicas have asked this one to stage. A content leaves it
-// when a received batch that needs the content claims it, or when it is discarded.
+// staging holds the blobs staged at the request of other replicas. A blob leaves it when a received
+// batch claims it, or when it is discarded.
 type staging struct {
 	chunksSent atomic.Int64 // counted by SendContent; shows that transfers are making progress
 
@@ -38,8 +38,8 @@ type staging struct {
 	contents map[blob.Hash]*stagedContent
 }
 
-// stagedContent is one content that is being fetched, or is stored and waits for its document. The
-// field uploads owns the stored data until then. The goroutine that removes the content from
+// stagedContent is one blob that is being fetched, or is stored and waits for its document. The
+// field uploads owns the stored data until then. The goroutine that removes the blob from
 // staging.contents must close uploads, or move its data into a batch (see claim).
 type stagedContent struct {
 	source  string        // tag of the node that has the content
@@ -49,8 +49,8 @@ type stagedContent struct {
 	content bundle.Content
 }
 
-// Stage asks the replicas that are up to date to fetch an uploaded content. It returns when a
-// majority has the content, when all requests have ended, or when no transfer has made progress for
+// Stage asks the replicas that are up to date to fetch an uploaded blob. It returns when a majority
+// has the blob, when all requests have ended, or when no transfer has made progress for
 // stagingStallTimeout. Replicas that have not finished by then continue to fetch. The only error is
 // ctx.Err().
 func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
@@ -92,8 +92,8 @@ func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
 	return nil
 }
 
-// requestStaging asks the replica on the node with the given tag to fetch a content, and returns
-// nil once the replica has stored it. A node that runs an older build refuses the service.
+// requestStaging asks the replica on the node with the given tag to fetch a blob, and returns nil
+// once the replica has stored it. A node that runs an older build refuses the service.
 func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error {
 	conn, err := s.opts.Dial(ctx, tag, StagingService)
 	if err != nil {
@@ -163,7 +163,7 @@ func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, req Cont
 	return nil
 }
 
-// fetchStaged fetches a content from its source and writes all of it to the disk.
+// fetchStaged fetches a blob from its source and writes all of it to the disk.
 func (s *Set) fetchStaged(ctx context.Context, req ContentRequest, h blob.Hash, staged *stagedContent) error {
 	r := &receiver{set: s, source: OpenRequest{Database: req.Database, GroupID: req.GroupID, Tag: staged.source}}
 	content, ok, err := r.fetchOne(ctx, staged.uploads, h)
@@ -177,8 +177,8 @@ func (s *Set) fetchStaged(ctx context.Context, req ContentRequest, h blob.Hash, 
 	return staged.uploads.Flush(ctx, []*bundle.Content{&staged.content})
 }
 
-// add registers c. It returns false if the content is already being staged, or if the limit of
-// stagedMax contents is reached.
+// add registers c. It returns false if the blob is already being staged, or if the limit of
+// stagedMax blobs is reached.
 func (st *staging) add(h blob.Hash, c *stagedContent) bool {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -211,9 +211,9 @@ func (st *staging) discard(h blob.Hash, c *stagedContent) {
 	}
 }
 
-// claim moves a staged content into the uploads of a batch from the node source; ok is false if the
-// content is not staged. It waits for a running transfer only if that transfer also comes from
-// source, because the link to another node may be much slower.
+// claim moves a staged blob into the uploads of a batch from the source node; ok is false if the
+// blob is not staged. It waits for a running transfer only if that transfer also comes from that
+// node, because the link to another node may be much slower.
 func (st *staging) claim(
 	ctx context.Context, source string, h blob.Hash, into *database.Uploads,
 ) (content bundle.Content, ok bool) {
@@ -242,7 +242,7 @@ func (st *staging) claim(
 	return staged.content, true
 }
 
-// claimOrFetch returns a content that is staged here, or else fetches it as fetchOne does.
+// claimOrFetch returns a locally staged blob, or else fetches it as fetchOne does.
 func (r *receiver) claimOrFetch(
 	ctx context.Context, uploads *database.Uploads, h blob.Hash,
 ) (c bundle.Content, ok bool, err error) {

@@ -11,10 +11,10 @@ import (
 // lagging replicas to rehab.
 //
 // A replica makes progress in two senses. It receives changes with every batch that it acknowledges
-// (LinkState.Acknowledged). It confirms writes (LinkState.Durable), which is what the write concern
-// waits for, only when it reaches the end of the source's feed. The reason is that a row that
-// changes again moves to that end, so a replica that has read the feed up to some etag may still
-// lack a write below that etag.
+// (LinkState.Acknowledged). It confirms writes (LinkState.Durable), as the write concern requires,
+// only when it reaches the end of the source's feed. The reason is that a row that changes again
+// moves to that end, so a replica that has read the feed up to some etag may still lack a write
+// below that etag.
 //
 // The throttle must therefore let the majority catch up completely at regular intervals. It admits
 // the next batch of a load, that is, lets the load write it, if one of these conditions holds:
@@ -127,9 +127,9 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	return etags[len(etags)-needed], counts[len(counts)-needed], true
 }
 
-// confirmedPerLagTarget adds confirmed, the majority's current etag, to the history. It returns how
-// many changes the majority confirms in loadLagTarget at its recent rate. That is 0 at the start of
-// a load.
+// confirmedPerLagTarget adds the majority's confirmed etag to the history. It returns how many
+// changes the majority confirms in loadLagTarget at its recent rate. That is 0 at the start of a
+// load.
 func (t *throttle) confirmedPerLagTarget(now time.Time, confirmed int64) int64 {
 	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
 		t.history = nil // the etags that an epoch skips are not progress

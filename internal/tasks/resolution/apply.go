@@ -38,7 +38,7 @@ type Database interface {
 	Scripts() (*script.Engine, script.Limits)
 }
 
-// Resolver resolves those conflicts of a database that its configuration covers. It is not safe for
+// Resolver resolves the conflicts covered by a database's configuration. It is not safe for
 // concurrent use.
 type Resolver struct {
 	DB     Database

@@ -24,9 +24,9 @@ type Database interface {
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply does all the work that the policies of config require at time now, and returns the number
-// of series processed. A failing series does not stop the others, and all errors are joined. Apply
-// stops early if ctx is canceled.
+// Apply does all the work that the policies of config require at the given time, and returns the
+// number of series processed. A failing series does not stop the others, and all errors are joined.
+// Apply stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, config *timeseries.Configuration, now time.Time) (count int64, err error) {
 	at := timeseries.InstantOf(now)
 	var errs []error
@@ -53,8 +53,8 @@ func Apply(ctx context.Context, db Database, config *timeseries.Configuration, n
 	}
 }
 
-// listDueSeries returns the next batch of series with due work after last, or from the first series
-// if last is nil.
+// listDueSeries returns the next batch of series with due work after the given series, or from the
+// start if that is nil.
 func listDueSeries(
 	db Database, config *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) (due []seriesstore.Record, err error) {

@@ -56,8 +56,8 @@ const (
 	admitReplace
 )
 
-// decideAdmission decides whether a new worker with the strategy newcomer joins, waits, replaces
-// the current worker or is refused. incumbent is the strategy of the connected workers, or empty if
+// decideAdmission decides whether a new worker with the given strategy joins, waits, replaces the
+// current worker or is refused. incumbent is the strategy of the connected workers, or empty if
 // there are none.
 func decideAdmission(newcomer, incumbent Strategy) admissionResult {
 	switch {

@@ -16,7 +16,7 @@ type Batch struct {
 type Item struct {
 	ID, ChangeVector string
 	Data             []byte // JSON, including @metadata
-	Exception        string // set if the query's script failed for this document; Data then has only the metadata
+	Exception        string // set if the query's script failed for this document; Data then contains only the metadata
 	// Try is 1 for the first delivery of this version, 2 for the second, and so on. When the task
 	// gets a new owner, it may be too low: that owner knows only of the failed deliveries that a
 	// stored retry has counted.

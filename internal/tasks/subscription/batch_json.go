@@ -16,8 +16,8 @@ func (item *Item) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendIncludes appends a JSON property, preceded by a comma, for each kind of includes that the
-// batch has.
+// AppendIncludes appends a JSON property, preceded by a comma, for each kind of include in the
+// batch.
 func (b *Batch) AppendIncludes(dst []byte) []byte {
 	add := func(name string, value []byte) {
 		if value != nil {

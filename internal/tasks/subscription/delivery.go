@@ -222,9 +222,9 @@ func (r *run) finishLocked(d *delivery) {
 }
 
 // nextBatchSize returns the size of a concurrent worker's next batch, given its current batch size
-// and the time that it took for its last batch, which had docs documents. The next batch should
-// take pacedBatchDuration, and at most half the visibility timeout if there is one. The size grows
-// at most fourfold each time.
+// and the document count and duration of its last batch. The next batch should take
+// pacedBatchDuration, and at most half the visibility timeout if there is one. The size grows at
+// most fourfold each time.
 func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
 	perDoc := max(elapsed/time.Duration(docs), time.Microsecond)
 	next := int(pacedBatchDuration / perDoc)

@@ -99,7 +99,7 @@ type orderGroup struct {
 type effects struct {
 	done []int64 // etags of handled rows
 	// dropped holds the etags of rows that are superseded by a newer version, a retry or a dead
-	// letter. They may be passed to the cursor only after the records in the field writes have been
+	// letter. They may be passed to the cursor only after the records in effects.writes have been
 	// stored.
 	dropped []int64
 	// retries and dead letters to store; a nil value deletes the record

@@ -237,7 +237,8 @@ func (d *dispatcher) clearRecordIfDeleted(tx storage.Tx, id string) error {
 	return err
 }
 
-// isOlder reports whether the change vector a precedes b. It returns false if either is invalid.
+// isOlder reports whether the first change vector precedes the second. It returns false if either
+// is invalid.
 func isOlder(a, b string) bool {
 	vectorA, errA := changevector.Parse(a)
 	vectorB, errB := changevector.Parse(b)

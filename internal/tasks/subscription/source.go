@@ -76,8 +76,8 @@ func (b *itemBuffer) add(buffer []byte, r *feed.Row, match query.Match, try int)
 	b.items = append(b.items, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: match.Exception, Try: try})
 }
 
-// undo discards the item that appendItem has appended to b.buffer to produce the argument buffer.
-// It keeps the capacity that the append may have added.
+// undo discards the item that appendItem has just appended, given its result. It keeps the capacity
+// that the append may have added.
 func (b *itemBuffer) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
 
 // batch returns the finished batch, whose items point into b.buffer.

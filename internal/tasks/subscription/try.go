@@ -30,7 +30,7 @@ type dryRunner struct {
 
 // Try is a dry run: it returns up to limit items that a subscription with the given query and
 // options would deliver. It examines the documents in ids. If ids is empty, it reads the feed
-// instead, and the argument from is the starting point, in a form that feed.Start accepts.
+// instead, from the given starting point, in a form that feed.Start accepts.
 //
 // Try works on any replica and changes no position. It takes a new snapshot every fillTimeMax, and
 // stops searching after tryTimeout. It returns the errors of query.NewMatcher and feed.Start.

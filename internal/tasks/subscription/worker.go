@@ -26,7 +26,7 @@ type Worker struct {
 	// accepted is closed when the worker is accepted, and so is no longer on standby.
 	accepted chan struct{}
 	done     chan struct{} // closed when err is set
-	wake     chan struct{} // signals that the field delivery has changed; capacity 1
+	wake     chan struct{} // signals that w.delivery has changed; capacity 1
 
 	// The fields below are guarded by Hub.mu.
 	err           error
@@ -88,7 +88,7 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 
 // requestBatch returns the worker's batch if one is ready to be sent. If the worker has no batch at
 // all, it requests one from the dispatcher, and returns nil. The call shows that the worker is
-// alive and has finished with its previous batch, so it also clears overdue and recycles that
+// alive and has finished with its previous batch, so it also clears w.overdue and recycles that
 // batch's buffer.
 func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
@@ -135,7 +135,7 @@ func (w *Worker) Confirm(ctx context.Context) error {
 // returns once no later owner would deliver the handled documents again.
 //
 // It returns a *BatchExpiredError if the batch is no longer in flight, and an *InvalidError if the
-// argument failed is invalid, in which case the batch stays in flight. If it returns ctx.Err() or
+// list of failures is invalid, in which case the batch stays in flight. If it returns ctx.Err() or
 // the error that has ended the worker, the batch may or may not have been confirmed.
 func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) error {
 	return w.run.ackAndWait(ctx, w, batchID, failed)

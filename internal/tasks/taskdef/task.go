@@ -26,7 +26,7 @@ type Task struct {
 	// Mentor is the tag of the node on which the task should run; empty means any member. Clients
 	// call it MentorNode. It is unrelated to the mentor of a replica.
 	Mentor string
-	// Pinned means that the task runs only on the node Mentor.
+	// Pinned means that the task runs only on the mentor node.
 	Pinned bool
 }
 

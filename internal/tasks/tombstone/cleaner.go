@@ -26,7 +26,7 @@ type Cleaner struct {
 }
 
 // Pass removes the tombstones that existed at the previous pass and that all consumers of the
-// change feed have seen, and returns their number. It first unregisters as consumers the backup
+// change feed have seen, and returns their count. It first unregisters as consumers the backup
 // tasks that exceed BackupHeldMax.
 func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	var last int64

@@ -26,21 +26,20 @@ type contentTracker struct {
 	pendingBytes int // bytes of pending and inline that are still in memory
 
 	// localHashes is used for a file from another database system, which computes hashes
-	// differently. It maps the hash of a content in the file to this server's hash of the same
-	// content.
+	// differently. It maps a blob's hash in the file to its hash on this server.
 	localHashes map[blob.Hash]blob.Hash
 
 	mu     sync.Mutex // guards stored, which the committer reads through find while more contents arrive
 	stored map[blob.Hash]storedContent
 }
 
-// storedContent locates a content that has been written.
+// storedContent locates a blob that has been written.
 type storedContent struct {
 	number blob.Number
 	length int64
 }
 
-// find looks up a stored content. It is a bundle.ContentLookup.
+// find looks up a stored blob. It is a bundle.ContentLookup.
 func (c *contentTracker) find(h blob.Hash) (bundle.Content, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,7 +47,7 @@ func (c *contentTracker) find(h blob.Hash) (bundle.Content, bool) {
 	return bundle.Content{Number: stored.number, Length: stored.length, Hash: h}, ok
 }
 
-// importChunk imports one chunk of an attachment content. A dry run only counts the content.
+// importChunk imports one chunk of an attachment's content. A dry run only counts the content.
 func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 	c := &imp.contents
 	chunk, err := c.chunks.Decode(item.Doc)
@@ -111,8 +110,8 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 	return imp.countPendingAndFlushIfFull(ctx, &content)
 }
 
-// countPendingAndFlushIfFull counts a content that the caller has just added to pending or inline,
-// and flushes those contents if they have reached pendingContentBytes or pendingContentsMax.
+// countPendingAndFlushIfFull counts a newly added pending or inline blob, and flushes those blobs
+// if they have reached pendingContentBytes or pendingContentsMax.
 func (imp *importer) countPendingAndFlushIfFull(ctx context.Context, content *bundle.Content) error {
 	c := &imp.contents
 	imp.batch.counts[dump.Attachments].WrittenCount++

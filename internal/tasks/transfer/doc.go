@@ -3,7 +3,7 @@
 // Start at Export (export.go) and Import (import.go). Package dump defines the file formats. A file
 // is a sequence of items, such as documents, counters or index definitions. A dump can hold every
 // kind of item; a plain file (JSON, JSON Lines or CSV) holds only documents. The data of an
-// attachment is called its content, and is a separate item, to which documents refer by hash.
+// attachment (its content, or blob) is a separate item, to which documents refer by hash.
 //
 // This package defines the JSON of the items, as described in docs/format/dump.md. Each kind of
 // item has a source (documents.go, extensions.go, values.go), which reads it from the database, and
@@ -13,8 +13,8 @@
 // cannot block writes: if they need the memory that the snapshot occupies, the export continues on
 // a newer snapshot (see database.LongRead). An import reads the next batch of items while the
 // previous one is being committed. Both therefore need memory for only a few batches, regardless of
-// the size of the file. The exception is attachments: the hash of each content, and in an import
-// also the number under which its data is stored (blob.Number), is kept until the end.
+// the size of the file. The exception is attachments: the hash of each blob, and in an import also
+// the number under which its data is stored (blob.Number), is kept until the end.
 //
 // A logical backup (backup.go, incremental.go) is an export of exactly one snapshot, or of the
 // changes since another backup. A full backup and the incremental backups that build on it form a

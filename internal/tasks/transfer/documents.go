@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources (see the type source) that export documents, revisions, tombstones and
-// conflicts.
+// This file contains the sources (see the type source) that export documents, revisions, tombstones
+// and conflicts.
 
 // documentWalker iterates over documents, like eachDocument. It may visit only a subset.
 type documentWalker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error

@@ -120,7 +120,7 @@ func (e *exporter) sources() []source {
 type exporter struct {
 	ctx context.Context //nolint:containedctx // the struct lives for one call
 	db  *database.DB
-	// finds the CSV columns that no document has a value for; nil unless the columns were chosen
+	// finds the CSV columns that are empty in all documents; nil unless the columns were chosen
 	// explicitly
 	emptyColumns *dump.EmptyColumns
 	cluster      Cluster
@@ -171,9 +171,9 @@ func (b *exportBatch) reset() {
 	b.text, b.ends, b.scanned = b.text[:0], b.ends[:0], 0
 }
 
-// walk calls the function next until it reports no more items. Each call fills e.batch, which walk
-// then writes. Under memory pressure, the export may move to a newer snapshot between calls, so
-// next cannot keep an iterator open. It must remember the last ID or etag, and resume after it.
+// walk calls its callback until it reports no more items. Each call fills e.batch, which walk then
+// writes. Under memory pressure, the export may move to a newer snapshot between calls, so the
+// callback cannot keep an iterator open. It must remember the last ID or etag, and resume after it.
 func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool, err error)) error {
 	for more := true; more; {
 		if err := e.ctx.Err(); err != nil {

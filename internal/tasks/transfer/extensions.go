@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources (see the type source) that export document extensions: attachments,
-// counters and time series.
+// This file contains the sources (see the type source) that export document extensions:
+// attachments, counters and time series.
 
 // exportAttachments writes each distinct attachment content of the documents once. It includes the
 // contents of revisions if revisions are exported.
@@ -30,7 +30,7 @@ func (e *exporter) exportAttachments(walk documentWalker) error {
 }
 
 // queueContents queues the attachment contents of a document, to be written after the current
-// batch. It skips contents that this file or an earlier backup of the chain already has.
+// batch. It skips blobs already written to this file or an earlier backup of the chain.
 func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error {
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
@@ -69,7 +69,7 @@ func (e *exporter) writeContents() error {
 		}
 		e.tally.counts[dump.Attachments].ReadCount++
 		content, err := e.longRead.OpenContent(a.Hash)
-		// A content can be missing only if the export has moved to a newer snapshot.
+		// A blob can be missing only if the export has moved to a newer snapshot.
 		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) {
 			if e.backup != nil {
 				return cmp.Or(e.longRead.View(e.checkSnapshot), err)

@@ -15,8 +15,8 @@ import (
 // This file supports imports from other database systems, beyond the conversions that package dump
 // makes. See docs/adr/0090-other-databases.md.
 
-// originalKeys records what became of the keys that the documents had in the system that wrote the
-// file, so that the report can point out keys that got a prefix, lack one, or were not used.
+// originalKeys records what became of the documents' keys from the source system, so that the
+// report can point out keys that got a prefix, lack one, or were not used.
 type originalKeys struct {
 	// exampleKey is the file's first key that is unique only within its table, such as 1. prefix is
 	// the ID prefix that this key was given, and may be empty.

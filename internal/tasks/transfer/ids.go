@@ -144,8 +144,8 @@ func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
 }
 
-// record remembers id, and reports whether the file has had this ID before, and whether it was in a
-// different case then.
+// record remembers id, and reports whether this ID occurred earlier in the file, and whether it was
+// in a different case then.
 func (a *idAssigner) record(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := a.seen[hash]

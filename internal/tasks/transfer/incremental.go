@@ -19,8 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources of backups: the functions that write each kind of item. They write what
-// has changed since the previous backup; for a full backup, that is everything.
+// This file contains the sources of backups: the functions that write each kind of item. They write
+// what has changed since the previous backup; for a full backup, that is everything.
 //
 // Some data is deleted without leaving a tombstone, such as a revision that its policy no longer
 // keeps. For such data, an incremental backup does not record what was deleted, but what remains
@@ -139,7 +139,7 @@ func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, 
 	return e.mainVersion(tx, versions)
 }
 
-// recordIfHidden checks whether the deleted document id still has counters, time series or
+// recordIfHidden checks whether the given deleted document still has counters, time series or
 // attachments. If so, the document counts as hidden, and is recorded for Position.Hidden.
 func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
 	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))

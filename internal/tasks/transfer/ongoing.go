@@ -32,10 +32,9 @@ func selectedOngoingKind(property string, parts []string) (state.OngoingKind, bo
 }
 
 // appendOngoing appends a JSON property, preceded by a comma, for each selected kind of ongoing
-// task that the database has. It omits server-wide tasks. It takes the tasks only from d.Ongoing.
-// The database record may also have fields with the names of these properties, which the server
-// stores but does not interpret. Those fields are ignored, because they may contain plaintext
-// credentials.
+// task in the database. It omits server-wide tasks. It takes the tasks only from d.Ongoing. The
+// database record may also have fields with the names of these properties, which the server stores
+// but does not interpret. Those fields are ignored, because they may contain plaintext credentials.
 func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 	for _, kind := range state.OngoingKinds {
 		var list []json.RawMessage

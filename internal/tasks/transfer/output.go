@@ -54,7 +54,7 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 // rowsOutput writes each document as a row of a CSV file.
 type rowsOutput struct {
 	dump.RowWriter
-	// finds the columns that no document has a value for; nil unless the columns were chosen
+	// finds the columns that are empty in all documents; nil unless the columns were chosen
 	// explicitly
 	empty *dump.EmptyColumns
 }
@@ -70,9 +70,9 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(doc)
 }
 
-// columns returns the CSV columns: the requested ones or, by default, all fields that the documents
-// have after filtering and transformation. It scans all documents to find those fields. It also
-// scans them for requested columns, if an import could misread some of their values (see
+// columns returns the CSV columns: the requested ones or, by default, all fields of the documents
+// after filtering and transformation. It scans all documents to find those fields. It also scans
+// them for requested columns, if an import could misread some of their values (see
 // valueScanOutput).
 func (e *exporter) columns() (*dump.Columns, error) {
 	if len(e.options.Columns) > 0 {

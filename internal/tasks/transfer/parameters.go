@@ -26,10 +26,10 @@ type parameter struct {
 	set        func(value string) (want string)
 }
 
-// SetParameters parses the import parameters described in docs/http.md. The function values looks
-// up a parameter by name. Empty values are ignored, and so are repetitions of a parameter that is
-// not repeatable. SetParameters also rejects a limit outside a dry run, and an idPrefix that does
-// not end in a slash if the server is to generate the IDs.
+// SetParameters parses the import parameters described in docs/http.md. The callback looks up a
+// parameter by name. Empty values are ignored, and so are repetitions of a parameter that is not
+// repeatable. SetParameters also rejects a limit outside a dry run, and an idPrefix that does not
+// end in a slash if the server is to generate the IDs.
 //
 // The command line reads a file itself before it sends the file to the server. Both use this
 // method, so that they interpret the parameters identically. Any error is a *ParameterError or a
@@ -119,7 +119,7 @@ func (o *ImportOptions) parameters() []parameter {
 }
 
 // cutAtLastEquals splits a value of the form HEADER=X at the last equals sign, because the header
-// of a column may itself contain one. If there is no equals sign, before is empty.
+// of a column may itself contain one. If there is no equals sign, the first result is empty.
 func cutAtLastEquals(value string) (before, after string) {
 	i := strings.LastIndexByte(value, '=')
 	return value[:max(i, 0)], value[i+1:]

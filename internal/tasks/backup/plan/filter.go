@@ -36,8 +36,8 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 	for _, u := range chosen.Unreadable {
 		// If the request names no database, an unreadable manifest of another database makes it
 		// ambiguous: the user may have meant that database. The exception is a manifest that was
-		// encrypted with another key than the one that the user gave. Giving a key shows that the
-		// user means a database whose backups it decrypts.
+		// encrypted with a key other than the user's. Giving a key shows that the user means a
+		// database whose backups it decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
 		if len(databaseIDs) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(databaseIDs[0]) && (!isKeyError || keyErr.Given == "") {
 			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
@@ -61,9 +61,8 @@ func (r Request) isSpecific() bool {
 	return r.Database != "" || r.Timeline != "" || r.LastFileName != ""
 }
 
-// matches reports whether b has the database, timeline and folder that the request asks for. It
-// ignores LastFileName, because restoring the named backup also needs the earlier backups of its
-// chain.
+// matches reports whether b belongs to the requested database, timeline and folder. It ignores
+// LastFileName, because restoring the named backup also needs the earlier backups of its chain.
 func (r Request) matches(b *archive.Backup) bool {
 	return (r.Database == "" || r.Database == b.DatabaseID || strings.EqualFold(r.Database, b.Database)) &&
 		(r.Timeline == "" || r.Timeline == b.Timeline) && r.matchesFolder(b.Folder)
@@ -82,8 +81,8 @@ func (r Request) namesBackup(id archive.ID) bool {
 	return base == string(id)
 }
 
-// notFoundError explains why no readable backup matches request. chosen is the part of the catalog
-// all that passed the request's filters. If an unreadable manifest may be the requested backup,
+// notFoundError explains why no readable backup matches request. It takes both the whole catalog
+// (all) and the filtered one (chosen). If an unreadable manifest may be the requested backup,
 // notFoundError returns that manifest's own error, such as for a wrong key.
 func notFoundError(all, chosen *archive.Catalog, request Request) error {
 	for _, u := range slices.Backward(chosen.Unreadable) {

@@ -38,18 +38,18 @@ type RestorePath struct {
 	// storage environment of the documents, with the parts of all Backups in order; archive.Stages
 	// groups them for concurrent writing.
 	Documents archive.Environment
-	// Indexes has the storage environment of each index, likewise with the parts of all Backups. It
-	// omits indexes whose files are known to be damaged.
+	// Indexes holds the storage environment of each index, likewise with the parts of all Backups.
+	// It omits indexes whose files are known to be damaged.
 	Indexes []archive.Environment
 	Log     archive.Log // all records of Documents, from its Start to the point
 
 	// Cluster is the cluster data, if it comes from the files shipped with the log: a full file,
 	// then deltas. If it is empty, use Last().Cluster.
 	Cluster []archive.ClusterFile
-	// LaterCluster holds the next files of cluster data after the one that the restore starts from.
-	// They were captured after the point, but they list individual changes, including those between
-	// the starting data and the point, which the restore replays. A restore works without these
-	// files, so Objects omits them.
+	// LaterCluster holds the cluster data files that follow the restore's starting file. They were
+	// captured after the point, but they list individual changes, including those between the
+	// starting data and the point, which the restore replays. A restore works without these files,
+	// so Objects omits them.
 	LaterCluster []archive.ClusterFile
 	Request      Request  // the request for which the path was found
 	Notes        []string // for the user
@@ -262,8 +262,8 @@ func (f *finder) findByTime() (route, *UnrestorableError) {
 	return route{}, unrestorable
 }
 
-// findLogFile returns the log file that has the last transaction committed at or before the given
-// time, or a zero LogFile if there is none.
+// findLogFile returns the log file that contains the last transaction committed at or before the
+// given time, or a zero LogFile if there is none.
 func (t *timeline) findLogFile(when time.Time) archive.LogFile {
 	var found archive.LogFile
 	for _, f := range t.log.Files {
@@ -330,8 +330,7 @@ func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, b
 	return route{}, false
 }
 
-// addNearestPoints records in unrestorable the restore points nearest to the given time, and
-// returns unrestorable.
+// addNearestPoints adds the restore points nearest to the given time to the error, and returns it.
 func (f *finder) addNearestPoints(when time.Time, unrestorable *UnrestorableError) *UnrestorableError {
 	consider := func(p Point) {
 		if !p.Time.After(when) && (unrestorable.Before == nil || !p.Time.Before(unrestorable.Before.Time)) {

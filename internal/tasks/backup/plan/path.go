@@ -106,7 +106,7 @@ func (f *finder) clusterFiles(r route) ([]archive.ClusterFile, error) {
 	}
 }
 
-// MissingCluster returns the error for the missing file of cluster data that should precede f. Only
+// MissingCluster returns the error for the missing cluster data file that should precede f. Only
 // the prefix of its name is known.
 func MissingCluster(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
 	return &archive.DamagedError{Name: fmt.Sprintf("%s/cluster/%016d-*", log.Folder, f.Previous), Damage: archive.Missing}

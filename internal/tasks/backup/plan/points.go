@@ -17,7 +17,7 @@ type Point struct {
 	// Time is a time at which the database was in this state. It is zero if it cannot be known
 	// without reading the log.
 	Time     time.Time
-	FileName string `json:",omitempty"` // the backup that has exactly this state, if there is one
+	FileName string `json:",omitempty"` // the backup of exactly this state, if there is one
 }
 
 // String describes the point with everything that is needed to request it.

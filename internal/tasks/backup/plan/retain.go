@@ -28,8 +28,7 @@ type Rule struct {
 	PointInTimeFor time.Duration
 }
 
-// TaskInfo identifies the task that applies retention, and has the facts that the catalog does not
-// show.
+// TaskInfo identifies the task that applies retention, and supplies facts missing from the catalog.
 type TaskInfo struct {
 	archive.Owner
 	// Timeline is the current timeline. Its newest point is kept, and so is its log, even without a
@@ -166,11 +165,11 @@ func (r *retainer) keepByRule(chains []*chain) {
 	}
 }
 
-// keepChainsForLog keeps the chains that are needed to restore a timeline's transactions in the
-// recovery window, the chains from a pinned snapshot on, and the chain of the timeline's newest
-// point if withNewest is set. It returns the snapshot after which the log is needed, or nil if none
-// of the log is needed. If the rule has no recovery window, that is the oldest restorable snapshot
-// of any kept chain.
+// keepChainsForLog keeps the chains needed to restore a timeline's transactions in the recovery
+// window, the chains from a pinned snapshot on, and the chain of the timeline's newest point if
+// withNewest is set. It returns the snapshot after which the log is needed, or nil if none of the
+// log is needed. If the rule has no recovery window, that is the oldest restorable snapshot of any
+// kept chain.
 func (r *retainer) keepChainsForLog(t *timeline, withNewest bool) *chainLink {
 	from := len(t.usable)
 	if withNewest {

@@ -36,8 +36,8 @@ type timeline struct {
 	// runs groups the intact log files into sequences without holes, in transaction order.
 	runs []logRun
 	// idleUntil maps a transaction to the time until which it is known to have been the latest
-	// commit. Backups and files of cluster data provide this, because each records the last commit
-	// at its time.
+	// commit. Backups and cluster data files provide this, because each records the last commit at
+	// its time.
 	idleUntil map[storage.TxID]time.Time
 }
 
@@ -142,7 +142,7 @@ func (v *view) tailDamage(e *archive.Environment) error {
 }
 
 // analyze sorts t.links, and derives the fields usable, intact, runs and idleUntil from the links
-// and the log. faults has the damaged files by name.
+// and the log. faults holds the damaged files by name.
 func (t *timeline) analyze(faults map[string]*archive.DamagedError) {
 	slices.SortStableFunc(t.links, func(a, b *chainLink) int { return cmp.Compare(a.lastTx(), b.lastTx()) })
 	t.idleUntil = map[storage.TxID]time.Time{}

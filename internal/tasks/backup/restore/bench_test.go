@@ -22,9 +22,9 @@ import (
 )
 
 // BenchmarkFiles alternately restores a snapshot from a folder and copies the restored data file.
-// Both end with a sync, and both read from the page cache. "of-copy" is the throughput of the
-// restore relative to the copy. ROOKERY_RESTORE_DOCUMENTS sets the number of orders, of about 1 KB
-// each, in the database.
+// Both end with a sync, and both read from the page cache. "restore/copy-ratio" is the throughput
+// of the restore relative to the copy. ROOKERY_RESTORE_DOCUMENTS sets the number of orders, of
+// about 1 KB each, in the database.
 func BenchmarkFiles(b *testing.B) {
 	count, err := strconv.Atoi(os.Getenv("ROOKERY_RESTORE_DOCUMENTS"))
 	if err != nil {
@@ -51,7 +51,7 @@ func BenchmarkFiles(b *testing.B) {
 	}
 	b.ReportMetric(float64(bytes)/1e6/restoreTime.Seconds(), "restore-MB/s")
 	b.ReportMetric(float64(bytes)/1e6/copyTime.Seconds(), "copy-MB/s")
-	b.ReportMetric(copyTime.Seconds()/restoreTime.Seconds(), "of-copy")
+	b.ReportMetric(copyTime.Seconds()/restoreTime.Seconds(), "restore/copy-ratio")
 }
 
 func putOrders(b *testing.B, db *database.DB, count int) {

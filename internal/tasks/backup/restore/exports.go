@@ -79,8 +79,8 @@ func parseFolderName(folder string) (database, node string) {
 
 // FindExports returns a full export and the incremental exports that follow it, if the Source
 // refers to exports. It returns nil if no export matches the Source. Unless the Source names an
-// export file, backups with a manifest take precedence: FindExports also returns nil if the
-// location has one that the Source could mean.
+// export file, backups with a manifest take precedence: FindExports also returns nil if such a
+// backup could match the Source.
 func (loc *Location) FindExports() ([]Export, error) {
 	source, catalog := &loc.source, loc.Catalog
 	name := loc.selectedFileName()

@@ -143,7 +143,7 @@ func ParseKey(key *[archive.KeyBytes]byte, text, property string) error {
 	return nil
 }
 
-// ClusterData passes each file of p's cluster data to add: a full file, then deltas. There are no
+// ClusterData calls add for each file of p's cluster data: a full file, then deltas. There are no
 // files if the backup was taken without a cluster.
 func (loc *Location) ClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
 	key := loc.decryptionKey(p.Last())
@@ -166,7 +166,7 @@ func (loc *Location) ClusterData(ctx context.Context, p plan.RestorePath, add fu
 	return nil
 }
 
-// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, because the
+// LaterClusterData calls add for each file of p.LaterCluster. It skips damaged files, because the
 // restore can proceed without them and reports any data that is then missing.
 func (loc *Location) LaterClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {

@@ -44,8 +44,8 @@ type TaskSource struct {
 	Target   string // Local, S3, Azure or Sftp; empty means the task's first target
 }
 
-// Destination returns the folder that s specifies, ignoring FromTask. If s names a file, it returns
-// the file's folder and the file's name.
+// Destination returns the folder from which the backups are read, ignoring FromTask. If s names a
+// file, it returns the file's folder and the file's name.
 func (s *Source) Destination() (d objstore.Destination, file string, err error) {
 	var settings any
 	var folder *string
@@ -55,7 +55,7 @@ func (s *Source) Destination() (d objstore.Destination, file string, err error) 
 			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server, or Type and Settings for a remote target")
 		}
 		if strings.Contains(s.BackupLocation, "://") { // do not quote it: it may contain a password
-			return d, "", Invalidf("BackupLocation is a folder on the server, not a URL: give Type and Settings for a remote target")
+			return d, "", Invalidf("BackupLocation must be a folder on the server, not a URL: give Type and Settings for a remote target")
 		}
 		d = objstore.LocalDestination(filepath.ToSlash(s.BackupLocation))
 		file = cutFile(&d.Local.FolderPath, ".")
@@ -135,7 +135,7 @@ func (s *Source) validate() error {
 	case points > 1:
 		return Invalidf("give only one of PointInTime, Transaction and LastFileNameToRestore")
 	case s.FromTask != nil && (s.BackupLocation != "" || s.hasSettings()):
-		return Invalidf("give either FromTask, or BackupLocation or Settings")
+		return Invalidf("FromTask cannot be combined with BackupLocation or Settings")
 	case mode != "" && mode != "None" && mode != "UseDatabaseKey" && mode != "UseProvidedKey":
 		return Invalidf("BackupEncryptionSettings.EncryptionMode must be None, UseDatabaseKey or UseProvidedKey")
 	}

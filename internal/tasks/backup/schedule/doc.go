@@ -14,9 +14,9 @@
 //
 // The Status (status.go) is saved as JSON in the cluster state, in the field where other tasks save
 // their position in the change feed. This package therefore calls that text the position too. From
-// the Status, the next owner knows which scheduled times have had their backup (due.go), and any
-// node can report the task's status and warnings (warning.go). The package does not deal with HTTP,
-// other nodes, or the encryption of secrets.
+// the Status, the next owner knows which scheduled backups are done (due.go), and any node can
+// report the task's status and warnings (warning.go). The package does not deal with HTTP, other
+// nodes, or the encryption of secrets.
 //
 // Set.mu and task.mu are never held together.
 package schedule

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// Resume returns the status with which the task defined by b continues at time now. If the
-// definition has changed, a failed backup is retried immediately. A new task owes no backup for the
-// times before it was created.
+// Resume returns the status with which task b resumes at the given time. If the definition has
+// changed, a failed backup is retried immediately. A new task owes no backup for the times before
+// it was created.
 func (s Status) Resume(b state.Backup, now time.Time) Status {
 	if s.Etag != b.Etag {
 		s.Etag, s.Failures = b.Etag, 0

@@ -24,8 +24,8 @@ type Options struct {
 	// the Runner: confirm, which returns nil only if this node still owns the task, and onBackup,
 	// which must be called for each backup that the Runner starts by itself.
 	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, backupdef.Timetable, error)
-	// Sweep releases the holds and state that tasks have left in the database, except for the tasks
-	// for which keep returns true.
+	// Sweep releases each task's holds and state in the database, unless keep returns true for the
+	// task.
 	Sweep func(ctx context.Context, keep func(id uint64) bool) error
 }
 
@@ -66,7 +66,7 @@ type Set struct {
 	running  sync.WaitGroup // one-time backups and sweeps
 
 	mu sync.Mutex // guards the fields below
-	// owned has the tasks that this node is running, by ID.
+	// owned holds the tasks that this node is running, by ID.
 	owned    map[uint64]*task
 	changed  chan struct{} // closed and replaced when owned or sweeping changes
 	sweeping bool          // a sweep is running, and no task may start

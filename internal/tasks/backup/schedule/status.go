@@ -23,13 +23,13 @@ const (
 
 func (k Kind) isBackup() bool { return k == Full || k == Incremental }
 
-// Status is the status of a task, from which its next owner continues. It has no secrets. Its
+// Status is the status of a task, from which its next owner continues. It contains no secrets. Its
 // slices are replaced rather than modified, so a copy is safe to retain.
 type Status struct {
 	ID, Etag uint64 // ID and etag of the definition under which the task last ran
 	Node     string `json:",omitempty"` // the node that last ran the task
 
-	// All scheduled times up to FullUntil and IncrementalUntil have had their backup.
+	// All backups scheduled up to FullUntil and IncrementalUntil are done.
 	FullUntil, IncrementalUntil time.Time
 	// Owed is the kind of the backup that awaits a retry because it failed or was delayed; empty if
 	// there is none. The backup is retried at RetryAt, or at the next scheduled time if that is
@@ -47,7 +47,7 @@ type Status struct {
 	Last         *Run          `json:",omitempty"` // the last backup that finished, successfully or not
 	Running      *Run          `json:",omitempty"`
 	Error        *Failure      `json:",omitempty"` // cleared when a backup succeeds
-	Unopened     bool          `json:",omitempty"` // the task cannot start at all, and Error has the reason
+	Unopened     bool          `json:",omitempty"` // the task cannot start at all, and Error says why
 	Targets      []Target      `json:",omitempty"`
 	Drills       []DrillResult `json:",omitempty"` // newest first
 	Verification *Verification `json:",omitempty"`
@@ -201,9 +201,9 @@ func (t *Target) unprotectedSince() time.Time {
 	return t.UnprotectedSince
 }
 
-// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that are no longer
-// among current, or zero. A new target inherits that time, because replacing a broken target does
-// not yet protect any commit.
+// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that have been
+// removed, or zero. A new target inherits that time, because replacing a broken target does not yet
+// protect any commit.
 func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earliest time.Time) {
 	for _, t := range s.Targets {
 		since := t.unprotectedSince()

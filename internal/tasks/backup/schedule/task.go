@@ -107,8 +107,8 @@ func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 	return nil, backupdef.Timetable{}
 }
 
-// nextRequest returns the request to run now. If there is none, r is zero, and at is when the next
-// backup is due.
+// nextRequest returns the request to run now. If there is none, it returns a zero request and the
+// time when the next backup is due.
 func (t *task) nextRequest(timetable backupdef.Timetable) (r request, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -15,12 +15,12 @@ type WarningKind string
 //   - Failed: the task cannot start, its last backup failed, or it cannot ship the log.
 //   - DrillFailed: the last restore drill from a target failed.
 //   - VerifyFailed: a target has damaged or missing files, or could not be verified.
-//   - Unprotected: a target of a continuous task lacks commits that are unprotectedMax old or
-//     older.
+//   - Unprotected: a target of a continuous task lags by at least unprotectedMax.
 //   - Gap: the log in a target omits a range of time, which is still growing or ended recently.
 //
 // Package backups adds the other kinds:
-//   - NotRunning: an enabled task or definition runs on no node.
+//   - NotRunning: an enabled task has no owner, or an enabled backup definition in the database
+//     record has no task.
 //   - NoSchedule: the database has no enabled backup task.
 //   - NotProven: no backup of the database has passed a restore drill recently.
 const (

@@ -13,9 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// finding is a file that appears to be damaged or missing, with a function that computes the
-// restore points that depend on it. It becomes a Problem in the report only if confirmFindings
-// keeps it.
+// finding is a file that appears to be damaged or missing, with a function to compute the affected
+// restore points. It becomes a Problem in the report only if confirmFindings keeps it.
 type finding struct {
 	*archive.DamagedError
 	loss func(*archive.Catalog) plan.Loss
@@ -74,15 +73,15 @@ func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.
 	}
 	if e.Tx > 0 && c.Log(e.Timeline) == nil {
 		found = append(found, findingWithoutLoss(&archive.DamagedError{
-			Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline,
+			Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "the entire log is missing for timeline " + e.Timeline,
 		}))
 	}
 	return found, nil
 }
 
 // checkLog returns the damage that a listing reveals in a log: files of the wrong size, a missing
-// timeline file, and transactions that no file has. A hole before a file marked AfterGap is not
-// damage, because those transactions were never shipped.
+// timeline file, and missing transactions. A hole before a file marked AfterGap is not damage,
+// because those transactions were never shipped.
 func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	var found []finding
 	for _, f := range log.Faults {
@@ -99,8 +98,8 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 		}
 		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
 	}
-	// covered is the last transaction that the log files seen so far have, or that the log need not
-	// have. Retention deletes the log only up to a snapshot that is not newer than LogSince. So
+	// covered is the highest transaction accounted for: found in a log file, or included in a
+	// snapshot. Retention deletes the log only up to a snapshot that is not newer than LogSince. So
 	// covered starts at the end of the last such snapshot, or else of the timeline's first
 	// snapshot. If there is no snapshot, LogSince is zero, or the log begins earlier, the check
 	// starts at the first log file instead.
@@ -134,10 +133,10 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	return found
 }
 
-// checkClusterFiles returns the files of cluster data that are missing from a log folder. Each file
-// names its predecessor, which must exist, and the last file must reach e.ClusterIndex. The
-// exception is a first listed file that has all the data rather than a delta: retention may have
-// deleted its predecessor.
+// checkClusterFiles returns the cluster data files missing from a log folder. Each file names its
+// predecessor, which must exist, and the last file must reach e.ClusterIndex. The exception is the
+// oldest file, if it is a full copy rather than a delta: retention may have deleted its
+// predecessor.
 func (e Expect) checkClusterFiles(log *archive.LogFolder) []finding {
 	var found []finding
 	present := map[uint64]bool{0: true}

@@ -50,8 +50,8 @@ func (d *drill) verifyAttachments(ctx context.Context, lists [][]byte) error {
 	return ctx.Err()
 }
 
-// verifyContent checks that the restored copy, which tx reads, has the attachment content with the
-// given hash, and that the stored bytes match the hash.
+// verifyContent checks that the restored copy, which tx reads, contains the attachment content with
+// the given hash, and that the stored bytes match the hash.
 func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob.Hash) error {
 	blobs := d.restored.Store().Blobs()
 	b, ok, err := blobs.Get(tx, hash)

@@ -77,8 +77,7 @@ type DrillResult struct {
 	// compared. It includes compare-exchange values and identities. For a logical backup it omits
 	// document extensions.
 	ChangedSince int64
-	// Notes are remarks for the user, for example that an earlier point than the requested one was
-	// restored.
+	// Notes are remarks for the user, for example that a point earlier than requested was restored.
 	Notes []string
 
 	Started  time.Time

@@ -178,8 +178,9 @@ func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Ca
 
 // confirmFindings drops the findings that concurrent retention may have caused. The slices first
 // and second are the findings of the two listings, and c is the catalog of the second listing. The
-// result has the findings that both listings show. It also has each finding from reading a file
-// (readFindings), provided that the second listing still needs that file or reports it as damaged.
+// result contains the findings common to both listings. It also contains each finding from reading
+// a file (readFindings), provided that the second listing still needs that file or reports it as
+// damaged.
 func confirmFindings(c *archive.Catalog, first, second, readFindings []finding) []finding {
 	inFirst, inSecond, needed := findingNames(first), findingNames(second), hashedObjects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })

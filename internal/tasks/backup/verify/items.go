@@ -145,9 +145,9 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	return changed, err
 }
 
-// computeHash returns the hash of the item in the given store, or zero if the store does not have
-// it. A revision has no unique name, so for a revision computeHash looks for one whose hash is
-// it.sum, and returns zero if there is none.
+// computeHash returns the hash of the item in the given store, or zero if it is absent. A revision
+// has no unique name, so for a revision computeHash looks for one whose hash is it.sum, and returns
+// zero if there is none.
 func (it *item) computeHash(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	switch it.kind {
 	case bundle.Counters:

@@ -12,7 +12,7 @@ const (
 	// a sample divides the etags into ranges, called windows, and compares one window out of every
 	// sampleFraction
 	sampleFraction = 16
-	windowEtagsMax = 4096    // the most etags in one window
+	windowEtagsMax = 4096    // maximum number of etags in a window
 	visitRowsMax   = 2048    // rows that visitChanges reads in one transaction: about a millisecond
 	visitBytesMax  = 8 << 20 // bytes of rows or decrypted pages at which visitChanges stops earlier
 	// verifiedHashesMax limits the hashes of verified attachment contents that a drill remembers.

@@ -20,10 +20,9 @@ var kindNames = map[bundle.Kind]string{
 	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
 }
 
-// visitChanges passes the changes with etags in (after, upTo] to the function visit, as many as fit
-// in one short transaction. It returns the etag that it reached, after which the next call
-// continues. It never stops between rows that share an etag, since that call would skip the rest of
-// them.
+// visitChanges calls visit for the changes with etags in (after, upTo], as many as fit in one short
+// transaction. It returns the etag that it reached, after which the next call continues. It never
+// stops between rows that share an etag, since that call would skip the rest of them.
 func visitChanges(
 	db *database.DB, after, upTo int64, kinds bundle.Kinds, visit func(*storage.ReadTx, *bundle.Change) error,
 ) (reached int64, err error) {
@@ -156,8 +155,8 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64
 	return nil
 }
 
-// matchRow compares a row of the running database with its counterpart among the rows of the copy.
-// If they match, it counts the row and removes it from the map copied. Otherwise it returns a
+// matchRow compares a row of the running database with its counterpart in a map of the copy's rows.
+// If they match, it counts the row and removes it from the map. Otherwise it returns a
 // *MismatchError.
 func (d *drill) matchRow(copied map[rowID]rowDigest, row rowDigest) error {
 	copiedRow, ok := copied[row.rowID]
@@ -180,7 +179,7 @@ func (d *drill) countEqual(kind bundle.Kind) {
 	}
 }
 
-// checkUnmatched checks the rows that only the copy has. For a document, the running database must
+// checkUnmatched checks the rows found only in the copy. For a document, the running database must
 // have written or deleted it after the backup. Other rows can disappear without a tombstone, as
 // purged revisions do, but only if the database has committed since the backup.
 func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, backupEtag int64) error {

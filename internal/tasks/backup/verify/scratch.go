@@ -47,7 +47,7 @@ func (s *scratch) close() error {
 	return errors.Join(s.fs.RemoveAll(s.copyDir()), s.lock.Close(), s.fs.RemoveAll(s.dir))
 }
 
-// throttledFS calls its function wait before each read and write. All I/O of a drill goes through
+// throttledFS calls its wait function before each read and write. All I/O of a drill goes through
 // this file system, so an error from that function also cancels code that takes no context, such as
 // storage.Check.
 type throttledFS struct {

@@ -41,7 +41,7 @@ type Builder struct {
 	// idSuffix distinguishes this transform's event IDs from those of the task's other transforms,
 	// which derive theirs from the same change vectors. It is empty for the first transform.
 	idSuffix     string
-	deleteQueues []etldef.Queue // the queues that have SendDeletes set, and that this transform can send to
+	deleteQueues []etldef.Queue // this transform's target queues that have SendDeletes set
 	noScript     bool           // there is no script, so a document goes to the queue named after its collection
 }
 

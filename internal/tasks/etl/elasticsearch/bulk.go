@@ -40,9 +40,9 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 
 // send writes or deletes entries, in as few requests as their size allows. Each item has the
 // external version d.version. With the version type external_gte, the server rejects an item only
-// if the entry that it has stored has a higher version.
+// if the stored entry has a higher version.
 //
-// If the server rejects an entry for its content, send adds the reason to refused, with
+// If the server rejects an entry for its content, send adds the reason to the refused map, with
 // entry.change as the key. refused may be nil if all entries are deletes.
 func (d *destination) send(ctx context.Context, idx index, entries []entry, refused map[int]error) error {
 	var body []byte
@@ -67,9 +67,9 @@ func (d *destination) send(ctx context.Context, idx index, entries []entry, refu
 }
 
 // sendBulk sends one bulk request, whose body encodes entries. An item with status 400 is the fault
-// of its document, and is added to refused, unless the item is a delete or the index is closed. Any
-// other failed item fails the whole load. If the request is too large, sendBulk returns a
-// *load.RefusedError that names no change, so that the task bisects the batch.
+// of its document, and is added to the refused map, unless the item is a delete or the index is
+// closed. Any other failed item fails the whole load. If the request is too large, sendBulk returns
+// a *load.RefusedError that names no change, so that the task bisects the batch.
 func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entries []entry, refused map[int]error) error {
 	var response struct {
 		Items []map[string]struct {

@@ -103,7 +103,7 @@ func newClient(settings connection.ElasticSettings, localNode connection.Node) (
 }
 
 // addCertificates adds the certificates that have a private key as client certificates. Any other
-// certificates replace the trusted authorities.
+// certificates replace the trusted CAs.
 func addCertificates(config *tls.Config, list []string) error {
 	trusted := x509.NewCertPool()
 	for i, text := range list {

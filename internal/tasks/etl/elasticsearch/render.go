@@ -118,7 +118,7 @@ func entryID(documentID, changeVector string, n int) string {
 }
 
 // outdatedQueries returns queries for the entries that the replaced documents produced earlier but
-// no longer produce. Each query matches the entries that have one of the documents' IDs in idField,
+// no longer produce. Each query matches the entries whose idField holds one of the documents' IDs,
 // except for the entries of this batch. Refused changes are skipped, and keep their earlier
 // entries. A document is never split across queries.
 func (o *indexOps) outdatedQueries(idField string, refused map[int]error) (queries []object) {

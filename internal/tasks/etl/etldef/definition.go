@@ -2,9 +2,8 @@ package etldef
 
 import "github.com/rookerydb/rookery/internal/tasks/connection"
 
-// Definition specifies what an ETL task sends, and where. Its properties are those of RavenDB.
-// EtlType is the type of the connection string, and determines which of the groups of fields below
-// applies.
+// Definition specifies what an ETL task sends, and where. Its properties match RavenDB's. EtlType
+// is the type of the connection string, and determines which of the groups of fields below applies.
 type Definition struct {
 	Name                 string
 	EtlType              connection.Type

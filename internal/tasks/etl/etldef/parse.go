@@ -60,8 +60,7 @@ func Parse(text []byte) (Definition, error) {
 	return d, nil
 }
 
-// describeKind returns the JSON value that a field with the given reflect.Kind needs, as a phrase
-// for an error.
+// describeKind returns the JSON type expected for the given reflect.Kind, as a phrase for an error.
 func describeKind(kind string) string {
 	words := map[string]string{"string": "a string", "bool": "true or false", "int": "an integer", "slice": "an array"}
 	return cmp.Or(words[kind], "an object")

@@ -20,7 +20,7 @@ type consumer struct {
 
 	client *kgo.Client
 	topics map[string]*topic
-	// markers has a consume.Message with Marker set for each partition that had no stored offset.
+	// markers holds a consume.Message with Marker set for each partition that had no stored offset.
 	// Receive returns them before any records, so that the sink stores the offset at which the
 	// partition starts.
 	markers         []consume.Message

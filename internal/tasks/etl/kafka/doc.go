@@ -3,7 +3,7 @@
 // messages as documents.
 //
 // Start at NewDestination (destination.go) or NewConsumer (consumer.go). settings.go parses
-// connection strings, whose options have the names of librdkafka. docs/adr/0100-message-brokers.md
+// connection strings, which use librdkafka's option names. docs/adr/0100-message-brokers.md
 // explains why the consumer joins no consumer group, and why a fenced producer retries.
 //
 // The only goroutines belong to the client of the Kafka library (kgo.Client), and end with Close.

@@ -27,8 +27,8 @@ const (
 	earliestTimestamp = -2
 )
 
-// refreshPartitions starts reading the partitions that the consumer does not read yet. stored has
-// the offsets that the sink has stored, by topic. Only Open passes it; later calls pass nil.
+// refreshPartitions starts reading the partitions that the consumer does not read yet. The map
+// holds the sink's stored offsets, by topic. Only Open passes it; later calls pass nil.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
 	metadata, err := describeTopics(ctx, c.client, c.options.Queues)
 	if err != nil {

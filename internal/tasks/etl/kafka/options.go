@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// optionSpec describes the valid values of one of the ConnectionOptions. If the field values is
+// optionSpec describes the valid values of one of the ConnectionOptions. If optionSpec.values is
 // set, it lists them. If numberMax is set, the value is an integer from numberMin to numberMax.
 // Otherwise any string is valid.
 type optionSpec struct {
@@ -26,7 +26,7 @@ var (
 
 // optionSpecs lists the supported options. A connection string serves both producers and consumers,
 // and each ignores the other's options. An option such as acks or enable.auto.commit is accepted
-// only with the value that describes what this package always does.
+// only with the value that matches this package's fixed behavior.
 var optionSpecs = map[string]optionSpec{
 	"client.id":           {},
 	"security.protocol":   {values: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},

@@ -29,8 +29,8 @@ type Change struct {
 
 	// Counters and Series are set if a document's counters or time series changed without the
 	// document itself. Such a Change replaces nothing, and applies to the destination's document
-	// with the same ID. Its Rows has the document if the destination may lack it. A batch may have
-	// many such changes for one document, in addition to the document's own change.
+	// with the same ID. Its Rows field holds the document if the destination may lack it. A batch
+	// may have many such changes for one document, in addition to the document's own change.
 	Counters []Counter
 	Series   []Series
 }

@@ -73,8 +73,8 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
 	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
-	// ClientFoundRows makes an UPDATE count the rows that it matched rather than those it changed,
-	// as sql.Session requires. A MaxAllowedPacket of 0 means the server's setting.
+	// ClientFoundRows makes an UPDATE count matched rather than changed rows, as sql.Session
+	// requires. A MaxAllowedPacket of 0 means the server's setting.
 	config.ClientFoundRows, config.MaxAllowedPacket, config.Logger = true, 0, &driver.NopLogger{}
 	connector, err := driver.NewConnector(config)
 	if err != nil {

@@ -24,8 +24,8 @@ const (
 // cannot be stored with the table's rows, because the partition of a deleted document is unknown.
 const deletesFolder = "_deleted"
 
-// tableOptions holds the settings of one table from the task definition. declared has the kinds of
-// the columns that the definition declares, by name.
+// tableOptions holds the settings of one table from the task definition. The declared map holds the
+// explicit column kinds, by name.
 type tableOptions struct {
 	idColumn string
 	declared map[string]kind

@@ -19,9 +19,9 @@ import (
 const chunkBytes = 60 << 10
 
 // copyLine matches the CONTEXT field (pgconn.PgError.Where) of an error in a COPY. It extracts the
-// line of the COPY data, which is the number of the row counting from 1, and the name of the
-// column, if there is one. If the server's messages are not in English, the task finds the row by
-// bisecting the batch instead.
+// line of the COPY data, which is the 1-based row number, and the name of the column, if there is
+// one. If the server's messages are not in English, the task finds the row by bisecting the batch
+// instead.
 var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\n]*?): )?`)
 
 // Insert streams the rows of st to the server with COPY, encoding them while the server reads.

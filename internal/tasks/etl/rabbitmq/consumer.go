@@ -36,8 +36,7 @@ type consumer struct {
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
-	// lastUnacked has, for each queue, the last delivery that Receive returned and that is not yet
-	// acknowledged.
+	// lastUnacked holds, for each queue, the last unacknowledged delivery returned by Receive.
 	lastUnacked map[string]amqp.Delivery
 	hadBacklog  bool
 	// backlog is the number of messages that were waiting in the queues at countedAt.
@@ -148,7 +147,7 @@ func (c *consumer) subscribe(queue string) error {
 			}
 			select {
 			case c.events <- event:
-			case <-c.stop: // Discard the remaining deliveries until the library closes the Go channel deliveries.
+			case <-c.stop: // Discard the remaining deliveries until the library closes their Go channel.
 			}
 		}
 	})

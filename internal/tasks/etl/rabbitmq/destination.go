@@ -27,8 +27,8 @@ type destination struct {
 	returned chan amqp.Return
 	// closed receives the reason if the broker closes the AMQP channel.
 	closed chan *amqp.Error
-	// declared has the result of declaring each route, the exchange or queue that a message needs.
-	// The error is nil if the route exists.
+	// declared holds the result of declaring each route, the exchange or queue that a message
+	// needs. The error is nil if the route exists.
 	declared map[route]error
 }
 
@@ -125,7 +125,7 @@ func (d *destination) publish(events rendered) (err error) {
 	return err
 }
 
-// collectReturned adds the events that reached no queue to unroutable. The broker sends such a
+// collectReturned records as unroutable the events that reached no queue. The broker sends such a
 // message back before it confirms it, so when publish has finished, all of them are in d.returned.
 // A message is matched to its event by exchange, routing key and ID.
 func (d *destination) collectReturned(events rendered, unroutable cloudevent.Refusals) {

@@ -70,9 +70,9 @@ func (d *destination) lookUpExisting(ctx context.Context, c *commands, lookUpAll
 	return existing, nil
 }
 
-// lookUp adds the documents with the given IDs to existing. One document that is in conflict fails
-// the whole request, so lookUp then bisects the IDs. That document stays unknown; writing it
-// resolves the conflict.
+// lookUp adds the documents with the given IDs to the map. A single conflicted document fails the
+// whole request, so lookUp then bisects the IDs. That document stays unknown; writing it resolves
+// the conflict.
 func (d *destination) lookUp(ctx context.Context, ids []string, existing existingDocuments) error {
 	body := []byte(`{"Ids":[`)
 	for _, id := range ids {

@@ -82,8 +82,7 @@ func (d *destination) guarantee() (_ load.Guarantee, note string) {
 }
 
 // Check verifies that the database exists, that the credentials may write to it, and that the
-// transform would not read its own output. It tests the permission with a batch that has no
-// commands.
+// transform would not read its own output. It tests the permission with an empty batch.
 func (d *destination) Check(ctx context.Context) (report load.Report) {
 	err := d.discover(ctx)
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)

@@ -15,8 +15,8 @@ import (
 
 const collectionMismatch = "DocumentCollectionMismatchException"
 
-// hasErrorType reports whether the exception type in an error response is one of names. Like the
-// official clients, it compares only the last segment of the type name.
+// hasErrorType reports whether the exception type in an error response is one of the given names.
+// Like the official clients, it compares only the last segment of the type name.
 //
 // A *remote.RefusedError is any error response of the destination. A *load.RefusedError is
 // narrower: it blames the documents of the batch.
@@ -54,8 +54,8 @@ func isContentError(e *remote.RefusedError) bool {
 var entryNumberPattern = regexp.MustCompile(`^entry (\d+) of Commands: `)
 
 // toLoadRefusal converts e to a *load.RefusedError. It identifies the change if the server's
-// message has the index of the failed command. Command 0 of the request writes the position and is
-// not in c.list, so command n is c.list[n-1].
+// message contains the index of the failed command. Command 0 of the request writes the position
+// and is not in c.list, so command n is c.list[n-1].
 func (c *commands) toLoadRefusal(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
 	if m := entryNumberPattern.FindStringSubmatch(e.Message); m != nil {

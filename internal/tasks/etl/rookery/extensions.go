@@ -14,9 +14,9 @@ import (
 
 var allTime = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
 
-// deleteStaleExtensions deletes the attachments, counters and time series that the existing
-// document has and the row does not. For a revision it deletes only attachments, because a revision
-// carries no information about counters and time series.
+// deleteStaleExtensions deletes the existing document's attachments, counters and time series that
+// are not in the row. For a revision it deletes only attachments, because a revision carries no
+// information about counters and time series.
 func (r *renderer) deleteStaleExtensions(id string, c *load.Change, row *load.Row, existing *existingDocument) {
 	for _, name := range missingNames(existing.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
 		r.beginCommand("AttachmentDELETE", c.Collection, id)
@@ -32,7 +32,7 @@ func (r *renderer) deleteStaleExtensions(id string, c *load.Change, row *load.Ro
 	}
 	r.writeCounters(id, c.Collection, deleted, existing)
 	for _, name := range missingNames(existing.series, row.Series, func(s *load.Series) string { return s.Name }) {
-		// Keep the rollups of a series that the row has: the destination created them.
+		// Keep the rollups of the row's series: the destination created them.
 		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup ||
 			!slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
 			r.writeSeries(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{allTime}})
@@ -41,7 +41,7 @@ func (r *renderer) deleteStaleExtensions(id string, c *load.Change, row *load.Ro
 	}
 }
 
-// missingNames returns, sorted, the keys of names that are not the name of any element of list.
+// missingNames returns the sorted map keys that name no element of list.
 func missingNames[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
 	if len(names) == 0 {
 		return nil
@@ -53,9 +53,8 @@ func missingNames[V, T any](names map[string]V, list []T, nameOf func(*T) string
 	return slices.Sorted(maps.Keys(remaining))
 }
 
-// putAttachments writes commands for the attachments that the destination does not already have. If
-// existing is nil, the destination's state is unknown, and all are sent. Otherwise putAttachments
-// updates existing.
+// putAttachments writes commands for the attachments that the destination does not already have. It
+// updates *existing; if the pointer is nil, the destination's state is unknown, and all are sent.
 func (r *renderer) putAttachments(id, collection string, attachments []load.Attachment, existing *existingDocument) {
 	for _, a := range attachments {
 		if existing != nil {
@@ -71,9 +70,9 @@ func (r *renderer) putAttachments(id, collection string, attachments []load.Atta
 	}
 }
 
-// putCountersAndSeries writes the commands for counters and time series, and updates existing
-// unless it is nil. If existing shows that the destination lacks a series, there are no ranges to
-// delete from it, and the series is sent whole (load.Series.Missed).
+// putCountersAndSeries writes the commands for counters and time series, and updates *existing, if
+// given. If the destination is known to lack a series, there are no ranges to delete from it, and
+// the series is sent whole (load.Series.Missed).
 func (r *renderer) putCountersAndSeries(
 	id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument,
 ) error {
@@ -96,8 +95,8 @@ func (r *renderer) putCountersAndSeries(
 	return nil
 }
 
-// writeCounters writes one command that sets or deletes the given counters, and updates existing
-// unless it is nil. In an operation of the type Put, Delta is the counter's new value.
+// writeCounters writes one command that sets or deletes the given counters, and updates *existing,
+// if given. In an operation of the type Put, Delta is the counter's new value.
 func (r *renderer) writeCounters(id, collection string, counters []load.Counter, existing *existingDocument) {
 	if len(counters) == 0 {
 		return

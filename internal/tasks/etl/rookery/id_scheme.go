@@ -21,8 +21,8 @@ type idScheme struct {
 	// the script computes its targets or is empty, so IDs may be kept in any collection
 	keepsInAnyCollection bool
 	keptCollections      []string // otherwise, the collections in which IDs may be kept
-	// derivedInfixes has, for each collection that can get derived documents, the text between the
-	// source ID and the number of such a document, such as "/lines/".
+	// derivedInfixes holds, for each collection that can get derived documents, the text between
+	// the source ID and the number of such a document, such as "/lines/".
 	derivedInfixes []string
 }
 
@@ -59,9 +59,9 @@ func (s *idScheme) keepsIDsIn(collection string) bool {
 	return s.keepsInAnyCollection || containsFold(s.keptCollections, collection)
 }
 
-// derivedID returns the ID of the number-th document that a change produces in another collection.
-// If the change does not replace earlier versions, the ID includes a hash of the change vector, so
-// that each version has its own documents.
+// derivedID returns the ID of the nth document that a change produces in another collection. If the
+// change does not replace earlier versions, the ID includes a hash of the change vector, so that
+// each version has its own documents.
 func derivedID(id string, c *load.Change, collection string, number int) string {
 	id += derivedInfix(collection) + strconv.Itoa(number)
 	if c.Replaces {

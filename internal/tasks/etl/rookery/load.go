@@ -58,7 +58,7 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, checkpoint load.
 }
 
 // postBatch sends a batch to node, and records the new change vector of the position document.
-// prefix is the result of batchPrefix, and c has the commands that follow it.
+// prefix is the result of batchPrefix, and c holds the commands that follow it.
 func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
 	address := d.databaseURL(node, "/bulk_docs")
 	// Wait for the destination's replicas, so that the batch is already there if the task has to

@@ -70,9 +70,9 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 }
 
 // chooseSingleNode returns the one URL to use if the topology has only one node, or no usable one.
-// contactedURL is the URL that returned the topology, and usableURLs has the usable URL that the
-// topology lists, if any. It prefers contactedURL, provided that the database is hosted there or
-// there is no alternative.
+// contactedURL is the URL that returned the topology, and usableURLs holds the topology's usable
+// URL, if any. It prefers contactedURL, provided that the database is hosted there or there is no
+// alternative.
 func (d *destination) chooseSingleNode(ctx context.Context, contactedURL string, usableURLs []string) []string {
 	if len(usableURLs) == 0 || usableURLs[0] == contactedURL {
 		return []string{contactedURL}

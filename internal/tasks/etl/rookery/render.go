@@ -156,7 +156,7 @@ func (r *renderer) beginCommand(kind, target, id string) {
 	r.text = jsondoc.AppendString(append(append(append(r.text, `,{"Type":"`...), kind...), `","Id":`...), id)
 }
 
-// delete writes the command that deletes a document, and updates existing unless it is nil.
+// delete writes the command that deletes a document, and updates *existing, if given.
 func (r *renderer) delete(id, collection string, existing *existingDocument) {
 	r.beginCommand("DELETE", collection, id)
 	if r.text = append(r.text, '}'); existing != nil {
@@ -165,7 +165,7 @@ func (r *renderer) delete(id, collection string, existing *existingDocument) {
 }
 
 // deleteUnderSourceID deletes the document that has the source's ID. It leaves a document in a
-// collection that the transform does not write, because that document belongs to another writer.
+// collection outside the transform's targets, because that document belongs to another writer.
 func (r *renderer) deleteUnderSourceID(id string, c *load.Change) {
 	r.requiredLookups = append(r.requiredLookups, id)
 	collection, existing := c.Collection, r.findExisting(id)
@@ -197,7 +197,7 @@ func (r *renderer) putUnderSourceID(id string, c *load.Change, row *load.Row) er
 }
 
 // put writes the commands for a document and its attachments, counters and time series, and updates
-// existing unless it is nil.
+// *existing, if given.
 func (r *renderer) put(id, collection string, row *load.Row, existing *existingDocument) error {
 	if problem := idProblem(id); problem != "" {
 		return &load.RefusedError{Err: fmt.Errorf("the ID %s at the destination %s", strconv.Quote(id[:min(len(id), 100)]), problem)}

@@ -61,8 +61,8 @@ type Session interface {
 	Exec(ctx context.Context, text string, args ...any) (int64, error)
 	// Query runs a query, and returns all values as strings. NULL is returned as "".
 	Query(ctx context.Context, text string, args ...any) ([][]string, error)
-	// Insert runs s. columns has one Column for each of s.Columns. The error is a *RowError if the
-	// failing row is known.
+	// Insert runs s. columns holds one Column for each of s.Columns. The error is a *RowError if
+	// the failing row is known.
 	Insert(ctx context.Context, s *Statement, columns []Column) error
 	Close()
 }

@@ -1,5 +1,5 @@
-// Package sql has the code that the ETL destinations for all relational databases share. It depends
-// on no driver library.
+// Package sql contains the code common to all relational ETL destinations. It depends on no driver
+// library.
 //
 // Start at New (destination.go). Render (render.go) turns a batch into statements, and Load
 // (load.go) runs them in one transaction. That transaction also stores the task's position in the

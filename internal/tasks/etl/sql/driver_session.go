@@ -59,7 +59,7 @@ func (s *DriverSession) closeSockets() {
 	s.sockets, s.closed = nil, true
 }
 
-// Open connects, and runs the statement setup to configure the session.
+// Open connects, and runs the setup statement to configure the session.
 func (s *DriverSession) Open(ctx context.Context, connector driver.Connector, setup string) (err error) {
 	defer context.AfterFunc(ctx, s.closeSockets)()
 	s.db = stdsql.OpenDB(connector)

@@ -135,9 +135,9 @@ func (d *destination) caseHint(name string) string {
 	return " (if its name is in lower case, set QuoteTables to false)"
 }
 
-// resolveColumns returns, for each of statements, the server's description of the columns that it
-// inserts into; the element for a delete is nil. It refuses all documents that use a column which
-// their table lacks. It queries the schema for every batch, because tables can be altered at any
+// resolveColumns returns, for each statement, the server's description of the columns that it
+// inserts into; the element for a delete is nil. It refuses all documents that use a column missing
+// from their table. It queries the schema for every batch, because tables can be altered at any
 // time.
 func (d *destination) resolveColumns(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
 	all, schemas := make([][]Column, len(statements)), map[*Table]*tableSchema{}

@@ -111,11 +111,11 @@ func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 
 // catalog holds the tables of a task. It is immutable.
 type catalog struct {
-	// declared has all tables of the task's definition, in its order.
+	// declared holds all tables of the task's definition, in its order.
 	declared []*Table
 	// byTarget maps the names by which a script can refer to a table, in lower case, to that table.
 	// Each table is listed under its name as declared, and under its name without the schema. The
-	// entry is nil for a name without a schema that several tables share.
+	// entry is nil for an ambiguous unqualified name.
 	byTarget map[string]*Table
 	used     []*Table // the tables that this transform uses, in the order of the definition
 }

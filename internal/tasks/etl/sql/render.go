@@ -66,8 +66,8 @@ type renderer struct {
 	// the same columns, and can share a statement.
 	shape []byte
 
-	// target is the Target of the previous row, and the field table is the table that it names.
-	// They save a lookup for consecutive rows with the same target.
+	// target is the Target of the previous row, and renderer.table is the table that it names. They
+	// save a lookup for consecutive rows with the same target.
 	target string
 	table  *Table
 }
@@ -118,7 +118,8 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	return nil
 }
 
-// isFull reports whether one more row of rowBytes would take insert over a limit of the dialect.
+// isFull reports whether one more row of rowBytes would take the statement over a limit of the
+// dialect.
 func (r *renderer) isFull(insert *openInsert, rowBytes int64) bool {
 	d, rows := r.dest.dialect, len(insert.Rows)+1
 	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(insert.Columns) > d.ParametersMax || insert.bytes+rowBytes > StatementBytesMax)

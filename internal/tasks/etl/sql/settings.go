@@ -73,7 +73,7 @@ const (
 	Unsupported     Key = "unsupported" // rejected unless its value is false
 )
 
-// commonKeys has the spellings that all providers accept, in the format of Syntax.Keys.
+// commonKeys lists the spellings that all providers accept, in the format of Syntax.Keys.
 var commonKeys = map[Key]string{
 	Host: "host server datasource address addr networkaddress", Port: "port", Database: "database db dbname initialcatalog",
 	User: "username userid user uid", Password: "password pwd psw", Application: "applicationname app appname",
@@ -88,7 +88,7 @@ type Syntax struct {
 	// Example is a valid connection string, for use in error messages.
 	Example string
 	Schemes []string // URL schemes
-	// Keys has the spellings of each key in addition to the common spellings, separated by spaces
+	// Keys lists the spellings of each key in addition to the common spellings, separated by spaces
 	// and normalized like connection.Pair.Name.
 	Keys map[Key]string
 	// Port is the default port.
@@ -179,8 +179,8 @@ func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	return pairs, nil
 }
 
-// resolveKeys returns the value of each Key that pairs set; a later pair overrides an earlier one.
-// It rejects unknown keys, and settings that a task cannot use.
+// resolveKeys returns the value of each Key set by the pairs; a later pair overrides an earlier
+// one. It rejects unknown keys, and settings that a task cannot use.
 func (syn *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
 	keysByName, values := map[string]Key{}, map[Key]string{}
 	for _, keys := range []map[Key]string{commonKeys, syn.Keys} {
@@ -228,9 +228,8 @@ func IsFalse(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(value))
 }
 
-// Choose returns the entry of choices for the value that s has for key. It ignores case,
-// whitespace, "-" and "_" in the value. The entry "" is the default. advice lists the valid values
-// for the error message.
+// Choose looks up the value of key in the choices map. It ignores case, whitespace, "-" and "_" in
+// the value. The entry "" is the default. advice lists the valid values for the error message.
 func Choose[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
 	choice, ok := choices[connection.Pair{Key: s.Values[key]}.Name()]
 	if !ok {

@@ -14,7 +14,7 @@ const (
 	Disable    TLSMode = iota
 	Prefer             // use TLS if the server supports it; do not verify the certificate
 	Require            // require TLS; do not verify the certificate
-	VerifyCA           // require a certificate signed by a trusted authority
+	VerifyCA           // require a certificate signed by a trusted CA
 	VerifyFull         // also require that the certificate names the host
 )
 

@@ -35,8 +35,8 @@ type run struct {
 
 	out        Result
 	inBehavior bool // a behavior function is running
-	// computedTargets has the targets whose names the script computed. The numbers by which the
-	// script passes them to Emit continue after the indexes of Transformer.targets.
+	// computedTargets lists the targets whose names the script computed. Their indexes, as passed
+	// to Emit, start at len(Transformer.targets).
 	computedTargets  []string
 	loadedExtensions []loadedExtension
 	// bodyBytes is the total size of the JSON bodies of the output rows.
@@ -47,7 +47,7 @@ type run struct {
 }
 
 // scratch holds the buffers that are reused from one run to the next. The JSON of an output row's
-// body is assembled in the field text, parsed into the field parsed, and then copied into the row.
+// body is assembled in scratch.text, parsed into scratch.parsed, and then copied into the row.
 // Apply does not keep buffers that have grown unusually large.
 type scratch struct {
 	parser     jsondoc.Parser

@@ -158,10 +158,9 @@ func (r *run) wantsCounter(name string) (bool, error) {
 	return isTruthy(result), err
 }
 
-// wantedSeriesRange returns the time range to send of the document's series with the given name. ok
-// is false if the series is not sent. Without a script, all series are sent whole. With a script, a
-// behavior function must select the series, by returning either true or an object with the dates
-// "from" and "to".
+// wantedSeriesRange returns which time range of the named series to send. ok is false if the series
+// is not sent. Without a script, all series are sent whole. With a script, a behavior function must
+// select the series, by returning either true or an object with the dates "from" and "to".
 func (r *run) wantedSeriesRange(name string) (wanted timeRange, ok bool, err error) {
 	result, err := r.callBehavior(seriesBehavior, jsondoc.AppendString(nil, name), r.transformer.program == nil)
 	if err != nil || !isTruthy(result) {

@@ -20,8 +20,7 @@ var (
 	// addFunctions are the methods of the value that loadTo returns, which add an extension to its
 	// row.
 	addFunctions = []string{"addAttachment", "addCounter", "addTimeSeries"}
-	// readFunctions are the functions that read the extensions of the document that is being
-	// transformed.
+	// readFunctions read the attachments, counters and time series of the current document.
 	readFunctions = []string{
 		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries",
 		"hasTimeSeries", "loadTimeSeries",

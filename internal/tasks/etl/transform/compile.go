@@ -13,10 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// allPositionsBytes is the space that Source allows the encoded change feed positions of all
-// transforms of a task together. The rest of the task's progress record is for the status of each
-// transform. Package etl replaces this allowance with its own, lower limit for the cursor of a
-// running transform.
+// allPositionsBytes is Source's total size limit for the encoded feed positions of a task's
+// transforms. The rest of the task's progress record is for the status of each transform. Package
+// etl replaces this allowance with its own, lower limit for the cursor of a running transform.
 const allPositionsBytes = 40 << 10
 
 // Transformer is a compiled transform.

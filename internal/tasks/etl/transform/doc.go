@@ -5,9 +5,9 @@
 // counters or time series. Each call of loadTo in the script produces an output row (load.Row) for
 // a target, which is a table, a collection, a topic or the like at the destination. A script may
 // also declare behavior functions, which decide whether deletes, counters and time series are sent
-// (behavior.go). A host function is a function that a script can call and that is implemented in
-// Go, such as load(). Some functions, such as loadAttachment(), return a marker: a placeholder
-// object that is replaced by the real value when it occurs in an output row (markers.go).
+// (behavior.go). A host function is a Go function that a script can call, such as load(). Some
+// functions, such as loadAttachment(), return a marker: a placeholder object that is replaced by
+// the real value when it occurs in an output row (markers.go).
 //
 // Start at Compile (compile.go) and Transformer.Apply (apply.go). scan.go finds the names that a
 // script uses, and check.go rejects scripts that cannot work. wrap.go wraps the script in the

@@ -143,8 +143,8 @@ func setPartitions(row *load.Row, levels jsondoc.Value) error {
 }
 
 // attributeNames lists the message attributes that a script can set. setAttributes relies on the
-// order: the string attributes come first, in the order of the pointers in its local slice
-// `fields`, and Time is last.
+// order: the string attributes come first, in the order of its slice of field pointers, and Time is
+// last.
 var attributeNames = []string{"Id", "Type", "Source", "PartitionKey", "DataSchema", "Subject", "Time"}
 
 func setAttributes(a *load.Attributes, attributes jsondoc.Value) (err error) {

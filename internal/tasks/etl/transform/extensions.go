@@ -134,10 +134,10 @@ func (r *run) applyExtensionChange() error {
 	return nil
 }
 
-// addChangedSeries adds to the change the current entries of the changed time series, in the part
-// of the changed range that is wanted. If entries may have been deleted, the destination is to
-// clear that part first. The feed has the name of the series in lower case, so the original
-// spelling is looked up.
+// addChangedSeries adds to the change the current entries of the changed time series, in the wanted
+// part of the changed range. If entries may have been deleted, the destination is to clear that
+// part first. The feed has the name of the series in lower case, so the original spelling is looked
+// up.
 func (r *run) addChangedSeries() error {
 	feedChange, store := r.feedRow.ExtensionChange, r.db.Store()
 	s := load.Series{Name: feedChange.Series}
@@ -200,8 +200,8 @@ func (r *run) counter(name string) (*load.Counter, error) {
 	return &load.Counter{Name: c.Name, Value: c.Total}, nil
 }
 
-// series returns the entries within bounds of the document's time series with the given name, or
-// nil if there is no such series.
+// series returns the entries of the named time series within the given bounds, or nil if there is
+// no such series.
 func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
 	_, record, ok, err := r.db.Store().Series(r.tx, r.feedRow.ID, name)
 	if err != nil || !ok {

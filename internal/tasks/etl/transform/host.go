@@ -47,7 +47,7 @@ var nullDoc, _ = jsondoc.Parse([]byte("null"))
 func nullValue(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
 
 // Call runs a host function for the script. Only functions.js calls "target", which returns the
-// number of a computed target, and "lastRow", which returns the index of the last output row.
+// index of a computed target, and "lastRow", which returns the index of the last output row.
 func (r *run) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	c := hostCall{name, args}
 	switch name {
@@ -91,12 +91,12 @@ func metadataList(text []byte) (script.Value, error) {
 	return jsonValue(append(names, ']'))
 }
 
-// computedTarget returns the number of a target whose name the script computed at run time.
+// computedTarget returns the index of a target whose name the script computed at run time.
 func (r *run) computedTarget(name string) (script.Value, error) {
 	i := slices.Index(r.computedTargets, name)
 	if i < 0 {
 		if !r.transformer.anyTarget {
-			return nullValue(errorf("the target %q is not written out in the script", name))
+			return nullValue(errorf("the target %q must appear literally in the script", name))
 		}
 		if err := r.transformer.checkTarget(name); err != nil {
 			return nullValue(err)
@@ -188,7 +188,7 @@ func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 // callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
 // index of the output row, an optional new name, and the marker of the loaded extension; null adds
 // nothing. If the change replaces earlier output, the first series that is added under a name also
-// deletes all entries that the destination has for it.
+// deletes all its entries at the destination.
 func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.outputRows)) || len(c.args) < 2 || len(c.args) > 3 {

@@ -26,7 +26,8 @@ type loadedExtension struct {
 	series     *load.Series
 }
 
-// newMarker records loaded, and returns the marker object that represents it in the script.
+// newMarker records a loaded extension, and returns the marker object that represents it in the
+// script.
 func (r *run) newMarker(loaded loadedExtension) (script.Value, error) {
 	r.loadedExtensions = append(r.loadedExtensions, loaded)
 	return jsonValue(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loadedExtensions)-1), 10), '}'))

@@ -14,8 +14,8 @@ const loadPrefix = "loadTo"
 type scriptInfo struct {
 	first map[string]javascript.Token // first occurrence of each name, including property names
 	uses  map[string]int              // number of occurrences of each name
-	// maybeDefined has the names that the script may define: those with an occurrence that is
-	// neither a function call nor a property access (a name after a dot).
+	// maybeDefined holds the names that the script may define. Each occurs at least once as neither
+	// a function call nor a property access (a name after a dot).
 	maybeDefined map[string]bool
 	calls        []javascript.Token // function calls, excluding method calls
 	// distinct names such as loadToOrders that the script uses without declaring them
@@ -25,7 +25,7 @@ type scriptInfo struct {
 	targets        []target
 	computedTarget *javascript.Token  // a loadTo whose target is not a literal
 	functions      []javascript.Token // names of the functions that the script declares at the top level
-	// the behavior functions among functions; set later, by Transformer.resolveBehaviors
+	// the behavior functions among scriptInfo.functions; set later, by Transformer.resolveBehaviors
 	behaviors []javascript.Token
 }
 

@@ -18,7 +18,7 @@ var functionsSource string
 
 // marker is the property name that identifies a marker object: an object in a row that represents
 // something else, such as an attachment or a string with a column type. The name is random, so no
-// document has it.
+// document contains it.
 var marker = "$" + rand.Text()
 
 // prologue returns the single line that precedes the script. The line defines the constants that

@@ -50,9 +50,9 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 	return err
 }
 
-// create calls request, which must be the request that makes an object visible, with If-None-Match
-// added to options, so that it fails if the object exists. If the server does not implement that
-// header, create repeats the request without it, and omits it from then on.
+// create sends the request that makes an object visible, with If-None-Match added to options, so
+// that it fails if the object exists. If the server does not implement that header, create repeats
+// the request without it, and omits it from then on.
 func (b *Bucket) create(
 	ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error,
 ) error {

@@ -44,7 +44,7 @@ func New(session *objstore.Session) *Folder {
 	}
 }
 
-// path returns the path on the server of the file that has the given name in the target.
+// path returns the named file's path on the server.
 func (f *Folder) path(name string) string { return path.Join(f.root, name) }
 
 // currentConnection returns the shared connection, and opens a new one if there is none or it has

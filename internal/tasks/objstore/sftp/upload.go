@@ -17,8 +17,7 @@ import (
 const cleanupTimeout = 10 * time.Second
 
 // Put writes a file under a temporary name and then renames it, unless the final name has been
-// taken in the meantime. SFTP has no object locks, so Put ignores the time until which to keep the
-// file.
+// taken in the meantime. SFTP has no object locks, so Put ignores keepUntil.
 func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err
@@ -47,7 +46,7 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 	return err
 }
 
-// upload writes c to the file temp in parts, and syncs each part. After a lost connection it
+// upload writes c to the temporary file in parts, and syncs each part. After a lost connection it
 // repeats only the current part. Parts after the first get the extended backoff, because giving up
 // would then waste the work done so far. name is the final name, for error messages.
 func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {

@@ -208,7 +208,7 @@ func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr err
 	}
 }
 
-// damage returns b as the fault Shorten or Flip changes it, and b itself for any other fault. It
+// damage returns a damaged version of b for Shorten or Flip, and b itself for any other fault. It
 // does not modify b.
 func (f Fault) damage(b []byte) []byte {
 	if f == Shorten {

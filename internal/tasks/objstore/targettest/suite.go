@@ -186,8 +186,8 @@ func (s suite) testList() {
 	}
 }
 
-// testRemove also checks that it is no error to remove a file twice, a missing file, or the name of
-// a folder, and that the last of these deletes nothing.
+// testRemove also checks that it is not an error to remove a file twice, a missing file, or the
+// name of a folder, and that the last of these deletes nothing.
 func (s suite) testRemove() {
 	s.put("a/b/1", []byte("a/b/1"))
 	s.put("a/2", []byte("a/2"))

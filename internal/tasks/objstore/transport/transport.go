@@ -71,10 +71,10 @@ type exchange struct {
 	timer        *time.Timer
 	cancel       context.CancelCauseFunc
 
-	// sendMu guards responded, and is held while the request body is read. If the server responds
-	// before it has received the whole body, net/http may keep reading the body after RoundTrip has
-	// returned, although the body then belongs to the caller again. readRequestBody therefore
-	// returns io.EOF once responded is set.
+	// sendMu guards the responded flag, and is held while the request body is read. If the server
+	// responds before it has received the whole body, net/http may keep reading the body after
+	// RoundTrip has returned, although the body then belongs to the caller again. readRequestBody
+	// therefore returns io.EOF once that flag is set.
 	sendMu    sync.Mutex
 	responded bool
 }

@@ -11,8 +11,8 @@ import (
 // soon after their context is canceled. After an error, the sink calls Close, and then creates and
 // opens a new Consumer.
 type Consumer interface {
-	// Open connects to the broker. A broker with offsets resumes from the offsets in stored, which
-	// is keyed by queue name.
+	// Open connects to the broker. A broker with offsets resumes from the stored offsets, which are
+	// keyed by queue name.
 	Open(ctx context.Context, stored map[string]Offsets) error
 	// Receive waits for messages and returns at most BatchMax. It returns an empty batch if none
 	// arrived for a few seconds and the broker is still responsive.

@@ -125,9 +125,9 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 		params.Set("here", "true")
 	}
 	isLearned := !slices.Contains(d.settings.URLs, a.url)
-	// Make the node verify the database ID. If the other cluster is reached through a tunnel, the
-	// addresses that it reports are those of its own network. In this network, they may lead to an
-	// unrelated database with the same name.
+	// Make the node verify the database ID. If the other cluster is reached through a tunnel, it
+	// reports addresses in its own network. In this network, they may lead to an unrelated database
+	// with the same name.
 	if isLearned {
 		params.Set("databaseId", d.Known.DatabaseID)
 		timeout = learnedTimeout

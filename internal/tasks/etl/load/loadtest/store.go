@@ -60,7 +60,7 @@ type Delivery struct {
 type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
-	// checkpoints has the last checkpoint of each transform, by load.Options.Task.
+	// checkpoints holds the last checkpoint of each transform, by load.Options.Task.
 	checkpoints map[string]load.Checkpoint
 	deliveries  []Delivery
 	sizes       []int
@@ -236,7 +236,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 }
 
 // checkContract records a violation if the numbers of loads do not increase within a term, except
-// for a Late load, or if a batch has a document twice.
+// for a Late load, or if a batch contains a document twice.
 func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, fault Fault) {
 	if checkpoint.Term == last.Term && checkpoint.Number <= last.Number && fault != Late {
 		s.violations = append(s.violations, fmt.Sprintf("load %d comes after load %d in term %d", checkpoint.Number, last.Number, checkpoint.Term))
