@@ -58,7 +58,7 @@ func TestPairs_ParsesQuotesAndReportsPositions(t *testing.T) {
 	check(`Password='a'hunter2`, "semicolon at byte 13")
 }
 
-// secretCases has connection strings with the secret hunter2 in every position that can hold a
+// secretCases lists connection strings with the secret hunter2 in every position that can hold a
 // secret. Each case has the JSON, the expected driver ("" if there is none), and the expected
 // location ("" if the whole string has to be masked).
 var secretCases = []struct{ text, driver, location string }{
@@ -109,8 +109,8 @@ func TestString_RedactsAndRestoresSecrets(t *testing.T) {
 	}
 }
 
-// checkEdit acts as a client that reads the masked JSON of text, replaces from with to, and sends
-// it back. wantKept is whether the stored secret is then restored.
+// checkEdit acts as a client that reads the masked JSON of text, replaces a substring, and sends it
+// back. wantKept is whether the stored secret is then restored.
 //
 // Renaming Password to Pwd fails because no secret is stored under the new key. The certificate
 // "ours" is the stored one, and "mine" is another. "u:@other/@es" looks like a new password, but
@@ -192,7 +192,6 @@ func TestString_ListsRequiredPrivileges(t *testing.T) {
 }
 
 // Each case has a connection string, an error message, and that message after Redact.
-// "dTpodW50ZXIy" is "u:hunter2" in base64.
 func TestString_RedactMasksEncodedSecrets(t *testing.T) {
 	check := func(text, message, want string) {
 		t.Helper()
@@ -204,6 +203,7 @@ func TestString_RedactMasksEncodedSecrets(t *testing.T) {
 	check(sqlJSON("Npgsql", `Password='it''s a/b'`), `bad it's a/b, it%27s+a%2Fb`, "bad ***, ***")
 	check(rabbitJSON("amqp://u:p%40ssword@mq"), "p@ssword and p%40ssword", "*** and ***")
 	check(sqlJSON("Npgsql", "Password=a"), `password "a" failed`, `password "***" failed`)
+	// "dTpodW50ZXIy" is "u:hunter2" in base64.
 	check(`{"Type":"ElasticSearch","Authentication":{"Basic":{"Username":"u","Password":"hunter2"}}}`, "Basic dTpodW50ZXIy", "Basic ***")
 }
 

@@ -154,7 +154,7 @@ func (s RavenSettings) validate() error {
 		}
 	}
 	if strings.Contains(s.Authority, "PRIVATE KEY") {
-		return Invalidf("Authority has a private key: give only the certificate of the authority")
+		return Invalidf("Authority has a private key: give only the CA certificate")
 	}
 	return nil
 }

@@ -118,8 +118,8 @@ func TestList_RetriesAndDiscards(t *testing.T) {
 }
 
 // One transaction changes at most 512 entries (writesMax). Sweep must remove the 600 entries of
-// task 7 and the one of task 8, but not the two documents of a user whose IDs only resemble those
-// of entries.
+// task 7 and the single entry of task 8, but not the two user documents whose IDs only resemble
+// entry IDs.
 func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	db, l := openList(t)
 	var entries []deadletter.Entry
@@ -141,8 +141,7 @@ func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "kept:Dead:3")
 }
 
-// After Await has returned, Since must yield only the retried entry. "btrue <nil>" is its ID,
-// whether it is due at noon, and the error.
+// After Await has returned, Since must yield only the retried entry.
 func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, l := openList(t)
@@ -167,6 +166,7 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 			for e, err := range l.Since(tx, after) {
 				got = append(got, fmt.Sprint(e.ID, e.NextTry.Equal(noon), err))
 			}
+			// Compare the entry's ID, whether it is due at noon, and the error.
 			if diff := cmp.Diff(got, []string{"btrue <nil>"}); diff != "" {
 				t.Error(diff)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// newTaskKinds returns one in-memory kind whose Key property is a secret. stored stands in for the
+// newTaskKinds returns one in-memory kind whose Key property is a secret. The map stands in for the
 // database, and maps names to definitions.
 func newTaskKinds(stored map[string]string) []*deploy.Kind {
 	maskKey := func(text []byte) []byte {
@@ -46,7 +46,7 @@ func newTaskKinds(stored map[string]string) []*deploy.Kind {
 }
 
 // newPlan returns the plan for the files in pathsAndContents, which alternates between a path and
-// that file's contents. summary has the action, file and note of each change.
+// that file's contents. summary lists the action, file and note of each change.
 func newPlan(t *testing.T, stored map[string]string, prune bool, pathsAndContents ...string) (plan deploy.Plan, summary []string) {
 	t.Helper()
 	var files []deploy.File
@@ -127,7 +127,7 @@ func TestPlan_ReportsEachInvalidFile(t *testing.T) {
 		"tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
 		"tasks/f.json", `{"Name":"f","To":{"Key":"s3cret"}}`)
 	want := []string{
-		"Refused task/a.json it is in none of the folders tasks", "Refused tasks/b.json a definition is a JSON object", "Refused tasks/c.json it has no Name",
+		"Refused task/a.json it is in none of the folders tasks", "Refused tasks/b.json a definition must be a JSON object", "Refused tasks/c.json it has no Name",
 		"Refused tasks/d.json the script is wrong", "Refused tasks/e.json tasks/d.json has the same name",
 		"Refused tasks/f.json To.Key is a secret, which does not belong in a file: remove it, and set it in each environment",
 	}

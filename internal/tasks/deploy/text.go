@@ -21,7 +21,7 @@ func parse(text []byte) (o Object, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	if decoder.Decode(&o) != nil || o == nil {
-		return nil, errors.New("a definition is a JSON object")
+		return nil, errors.New("a definition must be a JSON object")
 	}
 	return o, nil
 }

@@ -53,7 +53,7 @@ type model struct {
 	fenced     bool
 	writeCount int
 	resetTerms map[string]uint64 // the term of the last reset of each transform
-	// staleOwners has the stop functions of Runs whose ownership was taken over.
+	// staleOwners holds the stop functions of Runs whose ownership was taken over.
 	staleOwners []func() error
 	acceptsLong bool // the destination accepts long values; guarded by the lock of the loadtest.Store
 }

@@ -143,8 +143,8 @@ func (n *node) stopRun() (err error) {
 	return err
 }
 
-// reset does what the server does for a RESET request: it saves a progress in which transform
-// starts over at from, and starts a new term. An empty transform means all transforms.
+// reset does what the server does for a RESET request: it saves a progress in which the transform
+// restarts at the given point, and starts a new term. An empty transform means all transforms.
 func (n *node) reset(transform, from string) {
 	_ = n.stopRun()
 	transforms, _ := n.def.Select(transform)
@@ -167,7 +167,7 @@ func (n *node) put(id, fields string) {
 }
 
 // putMany stores the documents orders/i for i in [from, to). Each has the property N, followed by
-// the result of fields, which is empty or JSON properties with a leading comma.
+// the result of fields(i), which is empty or JSON properties with a leading comma.
 func (n *node) putMany(from, to int, fields func(i int) string) {
 	var batch database.Batch
 	for i := from; i < to; i++ {

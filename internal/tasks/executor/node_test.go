@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// node is a single-node cluster with one open database. It provides all that an executor needs,
+// node is a single-node cluster with one open database. It provides everything an executor needs,
 // without a server.
 type node struct {
 	*executor.Executor

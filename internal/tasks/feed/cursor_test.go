@@ -265,7 +265,7 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 			c.consume(noLimit)
 			woken := startAsync(t, c.Await)
 			if a.put("Others", "other"); woken() {
-				t.Fatal("a write to another collection wakes the cursor")
+				t.Fatal("a write to another collection woke the cursor")
 			}
 			if write(); !woken() || !startAsync(t, c.Await)() {
 				t.Fatal("a write to the source did not wake the cursor, or a later Await blocked although the row is unread")
@@ -279,7 +279,7 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 	})
 }
 
-// fakeReplicas is a feed.Replicas whose progress the test controls. The channel state holds the one
+// fakeReplicas is a feed.Replicas whose progress the test controls. The state channel holds the one
 // current value, and also serves as its lock.
 type fakeReplicas struct {
 	state chan fakeReplicasState
@@ -333,13 +333,13 @@ func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 		c.wantIDs("b")
 		replicated = startAsync(t, c.AwaitReplication)
 		if others.set(1, false); !replicated() {
-			t.Error("the cursor waits although no other replica is live")
+			t.Error("the cursor waited although no other replica is live")
 		}
 		others.set(1, true)
 		must(t, c.AwaitReplication(t.Context()))
 		a.put("Items", "c")
 		if c.wantIDs("c"); !startAsync(t, c.AwaitReplication)() {
-			t.Error("the cursor waits a second time for an unresponsive replica")
+			t.Error("the cursor waited a second time for an unresponsive replica")
 		}
 	})
 }

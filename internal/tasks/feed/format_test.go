@@ -12,8 +12,8 @@ import (
 
 const idA, idB = "AAAAAAAAAAAAAAAAAAAAAA", "BBBBBBBBBBBBBBBBBBBBBB"
 
-// newVector returns a vector with the etag a for replica A and the etag b for replica B. It omits
-// an entry whose etag is 0.
+// newVector returns a vector with the given etags for replicas A and B. It omits an entry whose
+// etag is 0.
 func newVector(a, b int64) vector {
 	return withoutZeros(vector{}.With("A", a, idA).With("B", b, idB))
 }

@@ -71,7 +71,7 @@ func (m *machine) put(id, text string) {
 	m.MustPut(id, text)
 }
 
-// copyWithKey returns a copy of all with key set to value. A zero value deletes the key.
+// copyWithKey returns a copy of the map with key set to value. A zero value deletes the key.
 func copyWithKey[V comparable](all map[string]V, key string, value V) map[string]V {
 	all = maps.Clone(all)
 	var none V

@@ -24,9 +24,9 @@ type subscriptionFixture struct {
 	linger time.Duration // how long a canceled pass takes to return
 
 	mu sync.Mutex // guards the fields below
-	// tasks has the handle of each subscription by name, or nil once its pass has ended.
+	// tasks holds the handle of each subscription by name, or nil once its pass has ended.
 	tasks map[string]*job.Task
-	// events has "name query begins at position" and "name query ends" for each pass.
+	// events records "name query begins at position" and "name query ends" for each pass.
 	events []string
 }
 

@@ -29,7 +29,7 @@ func openSession(t *testing.T, o objstore.Options, d objstore.Destination) (sess
 }
 
 // issuer is a secret store that returns new S3 credentials on each lookup. Their access keys are
-// "1", "2" and so on, and they are valid for ten minutes. Lookups fail while down is set.
+// "1", "2" and so on, and they are valid for ten minutes. Lookups fail while issuer.down is set.
 type issuer struct {
 	count int
 	down  bool

@@ -74,7 +74,7 @@ func (s checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic strin
 	}
 	// Fail rather than start over, which would apply all messages twice.
 	if json.Unmarshal(d.Data.Text(), &o) != nil {
-		return topicOffsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again",
+		return topicOffsets{}, fmt.Errorf("document %s does not contain the offsets of topic %q: repair it, or delete it to read the topic again",
 			d.ID, topic)
 	}
 	return o, nil

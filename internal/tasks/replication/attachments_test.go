@@ -34,8 +34,7 @@ func (r *testReplica) attachmentNames(t *testing.T, id string) (names []string) 
 
 // Attachments that replicas add concurrently all survive, even if one replica changes the document.
 // An attachment that one replica deletes is removed. Names are case-insensitive, so photo.png and
-// Photo.png collide, and one of them gets "(conflict ...)" added to its name. The test counts
-// "hoto" to match both spellings.
+// Photo.png collide, and one of them gets "(conflict ...)" added to its name.
 func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, b, c := g.t, g.replicas[0], g.replicas[1], g.replicas[2]
@@ -54,6 +53,7 @@ func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 		g.network.Heal("C")
 		g.wantSame()
 		got := fmt.Sprintf("%q", c.attachmentNames(t, "docs/1"))
+		// "hoto" matches both spellings.
 		if !strings.Contains(got, "kept.txt") || strings.Contains(got, "old.txt") || strings.Count(got, "hoto") != 2 || strings.Count(got, "(conflict ") != 1 {
 			t.Errorf("attachments = %s, want kept.txt and both photos, one renamed as a conflict, but not old.txt", got)
 		}

@@ -63,7 +63,7 @@ func (env *testEnv) addGroup(n int, options ...func(*group)) *group {
 	return g
 }
 
-// externalTask is a replication task between two groups. The group in the field from has the task
+// externalTask is a replication task between two groups. The group externalTask.from owns the task
 // and dials the other. clientSession configures the side that dials, and serverSession the side
 // that accepts.
 type externalTask struct {
@@ -271,8 +271,8 @@ func (g *group) purgeAndCount() (left []int64) {
 	return left
 }
 
-// wantTombstones lets replication finish, purges all tombstones that may be purged, and checks that
-// want of them are left on each replica.
+// wantTombstones lets replication finish, purges all tombstones that may be purged, and checks how
+// many are left on each replica.
 func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
 	advanceTime(25 * time.Second) // longer than consumerAckInterval, so that the links have released the tombstones

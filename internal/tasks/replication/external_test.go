@@ -56,7 +56,7 @@ func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, part) }) {
-			t.Errorf("%q is missing in:\n%s", part, strings.Join(lines, ""))
+			t.Errorf("%q is missing from:\n%s", part, strings.Join(lines, ""))
 		}
 	}
 }

@@ -120,7 +120,7 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 
 // A sink that is limited to mine/* sends invalid batches, each of which must be refused as a whole,
 // with an error that contains want. It also sends each kind of item for the document secret/2; the
-// group in the variable other only serves to produce those items.
+// second group only serves to produce those items.
 //
 // The sink then tries to obtain the content of an attachment of secret/1, first by requesting its
 // hash, after the empty acknowledgement with which a receiver begins, and then by attaching that

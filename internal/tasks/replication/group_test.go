@@ -31,7 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// testReplica is one replica of the database "db", on its own node. The field index is its position
+// testReplica is one replica of the database "db", on its own node. The index field is its position
 // in group.replicas.
 type testReplica struct {
 	tag      string

@@ -40,7 +40,7 @@ func (m Mentoring) takeoverDelay(tag string) time.Duration {
 }
 
 // errMentorChanged ends a session that has to request the turn again.
-var errMentorChanged = errors.New("the replica has another mentor now")
+var errMentorChanged = errors.New("the replica's mentor has changed")
 
 // turnRequest is a source's request for the turn. It is sent in the OpenRequest, and repeated while
 // the source is on standby.

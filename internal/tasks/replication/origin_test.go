@@ -199,7 +199,7 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 
 // An expiration is tentative, and leaves the document's extensions stored. They must be deleted
 // when the tombstone is purged, which takes two purges, or when the document is recreated before
-// that. "Has" matches the flags that a document with extensions has in a dump.
+// that.
 func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 	for _, recreate := range []bool{false, true} {
 		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
@@ -220,6 +220,7 @@ func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 				}))
 			}
 			a.put(t, "docs/1", freshBody)
+			// "Has" matches the extension flags of a document in a dump.
 			if text := g.wantSame(); strings.Count(text, "\n") != 1 || strings.Contains(text, "Has") {
 				t.Errorf("want the recreated document without extensions, got:\n%s", text)
 			}

@@ -22,7 +22,7 @@ type Paths struct {
 func ParsePaths(list []string) (Paths, error) {
 	if len(list) > PathsMax {
 		return Paths{}, &PathError{
-			Path: list[PathsMax], Reason: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax),
+			Path: list[PathsMax], Reason: fmt.Sprintf("a list may have at most %d paths: use prefixes such as orders/*", PathsMax),
 		}
 	}
 	return parsePaths(list)

@@ -61,7 +61,7 @@ func wantDumpContains(t *testing.T, got string, present, absent []string) {
 	t.Helper()
 	for _, text := range present {
 		if !strings.Contains(got, text) {
-			t.Errorf("%q is missing in\n%s", text, got)
+			t.Errorf("%q is missing from\n%s", text, got)
 		}
 	}
 	for _, text := range absent {

@@ -38,9 +38,9 @@ func (g *group) rollBack(replica *testReplica, snapshot *memfs.FS) {
 	g.start(replica)
 }
 
-// putOrder writes the document id, which these tests call an order, and increments the counter
-// "likes" of docs/total in the same transaction. The counter therefore always equals the number of
-// orders, unless replication loses or repeats a write.
+// putOrder writes a document, which these tests call an order, and increments the counter "likes"
+// of docs/total in the same transaction. The counter therefore always equals the number of orders,
+// unless replication loses or repeats a write.
 func (r *testReplica) putOrder(t *testing.T, id string) {
 	t.Helper()
 	put := &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`)}}

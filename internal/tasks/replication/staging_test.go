@@ -8,9 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// unreferencedContents returns how many attachment contents of a replica no document refers to.
-// These are contents that are uploaded or staged but not attached yet, and contents that wait to be
-// deleted.
+// unreferencedContents returns the number of a replica's unreferenced blobs, which are either not
+// attached yet or awaiting deletion.
 func (r *testReplica) unreferencedContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
@@ -51,8 +50,8 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 	})
 }
 
-// A replica has fetched a content in advance, but attaching it fails. The replica must release the
-// content after stagedLifetime, which is 10 minutes.
+// A replica has fetched a blob in advance, but attaching it fails. The replica must release the
+// blob after stagedLifetime, which is 10 minutes.
 func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]

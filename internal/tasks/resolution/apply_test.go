@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// addConflict adds a conflicting version to the existing document id. The version has the JSON body
-// text, or is a delete if text is empty. It is dated 1970, so it is never the latest version.
+// addConflict adds a conflicting version to an existing document. The version has the given JSON
+// body, or is a delete if the body is empty. It is dated 1970, so it is never the latest version.
 func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
 	v := docstore.Version{

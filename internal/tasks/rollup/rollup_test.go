@@ -45,7 +45,7 @@ func openTestDB(t rapid.TB) *testDB {
 	return db
 }
 
-// changeSeries applies the appends and deletes of in to the series "HR".
+// changeSeries applies the given appends and deletes to the series "HR".
 func (db *testDB) changeSeries(in bundle.SeriesChange) {
 	db.t.Helper()
 	in.ID, in.Name = "users/1", "HR"
@@ -104,8 +104,8 @@ const foreverJSON = `{"Value":2147483647,"Unit":"None"}`
 func toInstant(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
 // bruteForce aggregates all entries ever written, frame by frame, into rollup entries with six
-// values: first, last, minimum, maximum, sum and count. It includes the frames that end after from
-// and are complete at until. frameLength is in milliseconds, the unit of timeseries.Instant.
+// values: first, last, minimum, maximum, sum and count. It includes the frames that end in (from,
+// until]. frameLength is in milliseconds, the unit of timeseries.Instant.
 func bruteForce(written map[timeseries.Instant]float64, frameLength timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
 	for _, at := range slices.Sorted(maps.Keys(written)) {
 		start, v := at-at%frameLength, written[at]

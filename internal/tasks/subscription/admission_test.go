@@ -49,7 +49,7 @@ func (c *pendingConnect) String() string {
 	return "accepted"
 }
 
-// wantConnects checks that each call has the outcome want; see pendingConnect.String.
+// wantConnects checks that each call has the expected outcome; see pendingConnect.String.
 func wantConnects(t *testing.T, want string, connects ...*pendingConnect) {
 	t.Helper()
 	for _, pending := range connects {
@@ -169,7 +169,7 @@ func TestConnect_WaitsUntilTaskIsClaimed(t *testing.T) {
 }
 
 // Each subscription is named after the reason why its workers end. Assignment.Mentor is the
-// preferred node of a task, so setting it to B moves the task away. "7-1" is an arbitrary batch ID.
+// preferred node of a task, so setting it to B moves the task away.
 func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -217,6 +217,7 @@ func TestRun_EndsWorkersWithReason(t *testing.T) {
 			n.apply(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: def.Task(), Assign: &state.Assignment{Mentor: "B"}})
 		})
 		_ = wantError[*subscription.NotOwnerError](t, err, "node B")
+		// "7-1" is an arbitrary batch ID.
 		_ = wantError[*subscription.NotOwnerError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
 
 		_, err = n.create("broken", "from Orders order by Name", options{}).start().hub.Poll(t.Context(), "broken", workerOptions{})

@@ -321,8 +321,8 @@ func (m *queueModel) flush() {
 	}
 }
 
-// save saves the position, and checks that it passes no matching version that is neither handled
-// nor stored as a record.
+// save saves the position, and checks that it passes a matching version only if that version is
+// handled or stored as a record.
 func (m *queueModel) save() {
 	m.saved = maps.Clone(m.closed)
 	for _, v := range m.versions {

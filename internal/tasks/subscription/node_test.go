@@ -104,7 +104,7 @@ func (n *node) put(orders ...string) {
 	}
 }
 
-// putMany stores the orders o/0, o/1 and so on, with the fields that fields returns.
+// putMany stores the orders o/0, o/1 and so on, with the fields returned by the callback.
 func (n *node) putMany(count int, fields func(i int) string) {
 	n.t.Helper()
 	var batch database.Batch

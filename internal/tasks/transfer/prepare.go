@@ -86,11 +86,10 @@ func isClusterWide(doc jsondoc.Doc) bool {
 	return strings.Contains(stringField(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
 }
 
-// prepareDocument prepares the import of a document, which is given in the form in which clients
-// load it, with @metadata. It skips the documents of bookkeeping collections, such as dead letters,
-// which are valid only in the cluster that wrote them. If a cluster-wide transaction wrote the
-// document and compare-exchange values are imported too, it requests an atomic guard for the
-// document.
+// prepareDocument prepares the import of a document, given in the client format, with @metadata. It
+// skips the documents of bookkeeping collections, such as dead letters, which are valid only in the
+// cluster that wrote them. If a cluster-wide transaction wrote the document and compare-exchange
+// values are imported too, it requests an atomic guard for the document.
 //
 // Unless this is a restore, it sets three more options of the command:
 //   - Compare compares the document with the stored one, for the report's Outcomes. It is not set
@@ -162,8 +161,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	return nil
 }
 
-// newRevisionCommand returns the command that restores a revision, which is given in the form in
-// which clients load it.
+// newRevisionCommand returns the command that restores a revision, given in the client format.
 func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringField(meta, "@id")

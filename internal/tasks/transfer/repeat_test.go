@@ -96,8 +96,8 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
 	check(file, params, file, params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// The import of broken stops at its third row, which has invalid quoting. That row is then
-	// corrected or deleted.
+	// The import of the broken file stops at its third row, which has invalid quoting. That row is
+	// then corrected or deleted.
 	check(broken, params, file, params, 4, transfer.Outcomes{UnchangedCount: 2})
 	check(broken, params, "a,b\n1,x\n1,x\n3,z\n", params, 3, transfer.Outcomes{UnchangedCount: 2})
 	// The invalid row was skipped, and is corrected afterward.
@@ -157,7 +157,7 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 // report must therefore show a dry run of JSON Lines with two problems and two documents, the first
 // of which has the row number 1 in its derived ID. The field Id repeats a value, so the suggested
 // ID field is Code; the suggested prefix comes from the file name. A second dry run checks the
-// parameter limit and the size of the preview.
+// "limit" parameter and the size of the preview.
 func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 	file := `{"Id":1,"Code":"a"}` + "\n{,}\n" + `{"@metadata":{"@id":"` + strings.Repeat("x", 600) + `"}}` + "\n" + `{"Id":1,"Code":"b"}`
 	dryRunImport := func(query string, file io.Reader) transfer.Report {

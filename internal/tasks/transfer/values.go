@@ -69,8 +69,8 @@ func (e *exporter) exportCompareExchange() error {
 	})
 }
 
-// exportClusterItems calls the function read with a snapshot of the cluster's values, and writes
-// each item that it passes to add.
+// exportClusterItems calls its callback with a snapshot of the cluster's values, and writes each
+// item that it passes to add.
 func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, add func(text []byte) error) error) error {
 	err := e.cluster.ViewValues(func(v *values.View) error {
 		return read(v, func(text []byte) error {

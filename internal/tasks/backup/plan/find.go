@@ -91,7 +91,7 @@ func (p RestorePath) Objects() []archive.Object {
 func Find(c *archive.Catalog, request Request) (RestorePath, error) {
 	if request.Tx != 0 && !request.Time.IsZero() || request.LastFileName != "" && (request.Tx != 0 || !request.Time.IsZero()) {
 		return RestorePath{}, fault.Errorf(fault.Invalid,
-			"a restore point is a time, a transaction or a file name: give only one of them")
+			"a restore point must be a time, a transaction or a file name: give only one of them")
 	}
 	c, err := filterCatalog(c, request)
 	if err != nil {

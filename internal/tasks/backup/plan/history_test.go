@@ -35,10 +35,10 @@ type history struct {
 	timeline      archive.Timeline
 	lastShippedTx storage.TxID
 	lastBackups   map[archive.Kind]*archive.Backup
-	// archive.ClusterFile.Index of the timeline's last file of cluster data; 0 if there is none
+	// archive.ClusterFile.Index of the timeline's last cluster data file; 0 if there is none
 	clusterIndex uint64
 	// fileCount counts the files created so far. It makes their names unique, and also serves as
-	// the ever-growing Index of the files of cluster data.
+	// the ever-growing Index of the cluster data files.
 	fileCount int
 }
 

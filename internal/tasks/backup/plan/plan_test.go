@@ -20,7 +20,7 @@ func wantFindError(t *testing.T, h *history, request plan.Request, phrases ...st
 	}
 }
 
-// The snapshot ends at transaction 1, and the three log files have the transactions 2-3, 4-5 and
+// The snapshot ends at transaction 1, and the three log files contain transactions 2-3, 4-5 and
 // 6-7. The test deletes the middle file, so 3 is the last restorable transaction until an
 // incremental snapshot at transaction 7 closes the gap.
 func TestFind_ReportsGapAndNearestPoints(t *testing.T) {

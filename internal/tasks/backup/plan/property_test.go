@@ -14,13 +14,13 @@ import (
 )
 
 // replay follows a path as a restore would, and returns the transaction at which it ends, or 0 for
-// a logical backup. It fails the test if the path is inconsistent, or needs a file that is not
-// among names, the names of the existing files.
+// a logical backup. It fails the test if the path is inconsistent, or needs a file outside the
+// given list of existing files.
 func (h *history) replay(t *testing.T, names []string, p plan.RestorePath) storage.TxID {
 	t.Helper()
 	for _, o := range p.Objects() {
 		if !slices.Contains(names, o.Name) {
-			t.Fatalf("the path to %v has %s, which does not exist", p.Point, o.Name)
+			t.Fatalf("the path to %v includes %s, which does not exist", p.Point, o.Name)
 		}
 	}
 	for i, b := range p.Backups {
@@ -59,7 +59,7 @@ func newRequest(p plan.Point) plan.Request {
 	return plan.Request{Timeline: p.Timeline, Tx: p.Tx}
 }
 
-// mustFind checks that each of points can be found in c, and restored from the files in names.
+// mustFind checks that each point can be found in c, and restored from the files in names.
 func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, points ...plan.Point) {
 	t.Helper()
 	for _, point := range points {
@@ -70,7 +70,7 @@ func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, poi
 	}
 }
 
-// mustSuggestRestorablePoints checks that the nearest points that err names, if any, can really be
+// mustSuggestRestorablePoints checks that the nearest points named by err, if any, can really be
 // restored.
 func (h *history) mustSuggestRestorablePoints(t *testing.T, names []string, err error) {
 	t.Helper()

@@ -32,7 +32,7 @@ func (e *Export) Problem() error {
 	if e.suffix == fullExport || e.suffix == incrementalExport {
 		return nil
 	}
-	return Invalidf("%q cannot be restored: without a manifest of Rookery, only logical backups that are not encrypted can be read", e.Name)
+	return Invalidf("%q cannot be restored: without a Rookery manifest, only logical backups that are not encrypted can be read", e.Name)
 }
 
 // Exports returns the backup files that no manifest names, oldest first. Files that Rookery wrote

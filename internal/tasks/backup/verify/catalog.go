@@ -94,7 +94,7 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	addHole := func(first, last storage.TxID) {
 		d := &archive.DamagedError{
 			Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing,
-			Detail: fmt.Sprintf("no file has transactions %d to %d", first, last),
+			Detail: fmt.Sprintf("no file contains transactions %d to %d", first, last),
 		}
 		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
 	}

@@ -273,7 +273,7 @@ func checkPages(env *storage.Env) error {
 			// Do not report the problem itself: it may quote a key of the tree, such as a document
 			// ID.
 			if env.Identity().Encrypted {
-				return mismatchf("the check of its pages fails in %q", problem.Name)
+				return mismatchf("its page integrity check failed in %q", problem.Name)
 			}
 			return mismatchf("%v", problem)
 		}
@@ -364,7 +364,7 @@ func lastEtag(db *database.DB) (etag int64, err error) {
 func (d *drill) summarize(err error) {
 	c := d.Compared
 	if d.unprovenReason == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {
-		d.unprovenReason = "all that was read of it has changed since, so nothing could be compared"
+		d.unprovenReason = "everything read from it has changed since, so nothing could be compared"
 	}
 	switch {
 	case err != nil:

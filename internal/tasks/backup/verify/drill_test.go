@@ -144,7 +144,7 @@ func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 }
 
 // The backup is taken of a twin database that has the same replica ID, and differs in one write.
-// Each case has the kind of backup, that write in the database and in the twin, and a part of the
+// Each case gives the kind of backup, that write in the database and in the twin, and a part of the
 // expected error.
 func TestDrill_FindsDifferences(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
@@ -228,7 +228,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	}
 }
 
-// A drill must return no error, but must not be Proven, if it is run against another replica than
+// A drill must return no error, but must not be Proven, if it is run against a replica other than
 // the one that was backed up, or if the only document has changed since the backup.
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
@@ -336,7 +336,7 @@ func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 		f.backup(kind, true)
 		disk := smallDisk{FS: f.scratchFS, free: 1 << 30, onWrite: func(b []byte) {
 			if bytes.Contains(b, []byte(text)) {
-				t.Errorf("a drill of a backup of kind %s writes clear text", kind)
+				t.Errorf("a drill of a backup of kind %s wrote plaintext", kind)
 			}
 		}}
 		onDisk := func(o *verify.DrillOptions) { o.FS = disk }

@@ -16,9 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// newFixtureWithAllFileKinds returns a fixture whose target has every kind of file. It has four
-// snapshots, of which 0 and 3 are full, and 1 and 2 are incremental. Each is followed by two log
-// files and one file of cluster data. It also has a full and an incremental logical backup.
+// newFixtureWithAllFileKinds returns a fixture whose target contains every kind of file. There are
+// four snapshots, of which 0 and 3 are full, and 1 and 2 are incremental. Each is followed by two
+// log files and one file of cluster data. It also has a full and an incremental logical backup.
 func newFixtureWithAllFileKinds(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
@@ -99,9 +99,9 @@ func TestFiles_DetectsEachFault(t *testing.T) {
 // The subtests reuse the fixture. The first one checks that Options.Cursor resumes a verification
 // that BudgetBytes has interrupted. The others check that neither a faulty download nor the
 // concurrent deletion of expired files by the retention policy is reported as damage. In them, the
-// loop variable `no` is the number of the call to the target that is disturbed, and samples the
-// first 40 or 45 calls. The last subtest deletes some of the expired files during that call; the
-// later the call, the more files it deletes.
+// loop variable `no` is the index of the disturbed call to the target, and samples the first 40 or
+// 45 calls. The last subtest deletes some of the expired files during that call; the later the
+// call, the more files it deletes.
 func TestFiles_ReportsAffectedRestorePointsAndNoFalseDamage(t *testing.T) {
 	f := newFixtureWithAllFileKinds(t, false)
 	c := must(archive.List(t.Context(), f.target, nil))

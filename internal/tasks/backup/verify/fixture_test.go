@@ -43,9 +43,9 @@ func noError(t testing.TB, err error) {
 	}
 }
 
-// iterations returns the value of the environment variable if it is set. Otherwise it returns short
-// under -short, and normal in a full run. Pass "" as variable for a count that cannot be
-// overridden.
+// iterations returns the value of the environment variable if it is set. Otherwise it returns the
+// short count under -short, and the normal count in a full run. Pass an empty name for a count that
+// cannot be overridden.
 func iterations(variable string, short, normal int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
@@ -150,9 +150,9 @@ func (f *fixture) takeSnapshot(full bool) *archive.Manifest {
 	return f.finishBackup(m)
 }
 
-// exportEnv stores the pages of env that were written after transaction since, in files of about 32
-// pages, so that even a small database has several. It then stores the tail: the journal records
-// that were committed during the export.
+// exportEnv stores the pages of env that were written after the given transaction, in files of
+// about 32 pages, so that even a small database has several. It then stores the tail: the journal
+// records that were committed during the export.
 func (f *fixture) exportEnv(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
 	export := must(env.Export())
 	defer export.Close()
@@ -234,7 +234,7 @@ func (f *fixture) shipLog() archive.LogFile {
 }
 
 // shipCluster stores a file of cluster data (compare-exchange values and identities) next to the
-// log. The first file has all the data, and later ones are deltas.
+// log. The first file contains all the data, and later ones are deltas.
 func (f *fixture) shipCluster() {
 	var data bytes.Buffer
 	delta := f.clusterMark != nil

@@ -127,7 +127,7 @@ func (d *drill) compareItem(it *item, backupEtag int64) error {
 			return err
 		}
 	}
-	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindNames[it.kind], it.etag)
+	return mismatchf("the database's %s with etag %d is missing from it, or differs", kindNames[it.kind], it.etag)
 }
 
 // seriesChanged reports whether a time series has a segment or a deleted range that was written

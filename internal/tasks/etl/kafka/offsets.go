@@ -217,7 +217,7 @@ func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	err := c.commit(ctx)
 	if err != nil && !c.isCommitFailing && ctx.Err() == nil {
-		c.node.Logger.Warn("offsets not committed to the consumer group", "group", c.group(), "err", c.options.Connection.Redact(err))
+		c.node.Logger.Warn("failed to commit offsets to the consumer group", "group", c.group(), "err", c.options.Connection.Redact(err))
 	}
 	c.isCommitFailing = err != nil
 	return ctx.Err()

@@ -34,7 +34,7 @@ type tableOptions struct {
 func newTableOptions(t etldef.Table) (tableOptions, error) {
 	options := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
 	if options.idColumn == secondsColumn || options.idColumn == timeColumn {
-		return options, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, options.idColumn)
+		return options, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which holds the modification time", t.TableName, options.idColumn)
 	}
 	for name, typeName := range t.Columns {
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
@@ -149,7 +149,7 @@ func (t *table) isReserved(name string) bool {
 // __HIVE_DEFAULT_PARTITION__, Hive's name for a missing value.
 func (t *table) add(folder string, r row) error {
 	if strings.EqualFold(r.Target, deletesFolder) {
-		return fmt.Errorf("a table cannot be called %s: that folder has the deleted documents", deletesFolder)
+		return fmt.Errorf("a table cannot be called %s: that folder is reserved for deleted documents", deletesFolder)
 	}
 	for _, p := range r.Partitions {
 		folder += "/" + escapePathSegment(p.Name) + "=" + cmp.Or(escapePathSegment(p.Value), "__HIVE_DEFAULT_PARTITION__")

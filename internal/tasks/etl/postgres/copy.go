@@ -56,7 +56,7 @@ type errorHidingReader struct{ io.Reader }
 func (r errorHidingReader) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	if err != nil && err != io.EOF { //nolint:errorlint // an attachment that ends early wraps it
-		err = errors.New("the sender has given up")
+		err = errors.New("the sender aborted the copy")
 	}
 	return n, err
 }

@@ -52,7 +52,7 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 		case "server_name_indication", "connection_timeout", "channel_max":
 		case "cacertfile", "certfile", "keyfile":
 			return nil, cloudevent.Invalidf("ConnectionString: %s names a file of the node, which a connection "+
-				"string may not read: add the broker's authority to those that the node's system trusts",
+				"string may not read: add the broker's CA to the node's system trust store",
 				name)
 		default:
 			return nil, cloudevent.Invalidf("ConnectionString: the parameter %.40q is not supported: there are "+

@@ -111,8 +111,7 @@ func testCopiesExtensions(to *testDatabase) {
 }
 
 // testScriptSelectsExtensions checks that a script chooses which counters and time series entries
-// follow the document, and which are added to a derived document. "b25l" is the attachment's
-// content, "one", in base64.
+// follow the document, and which are added to a derived document.
 func testScriptSelectsExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)
@@ -138,6 +137,7 @@ func testScriptSelectsExtensions(to *testDatabase) {
 	}
 	from.put("o", "Orders", `"open":true`)
 	copyChanges(1)
+	// "b25l" is the attachment's content, "one", in base64.
 	const derived = `o/copies/1 Copies{"file":"b25l","likes":4,"names":["likes","secret"],"none":false} b:one secret=4 heat[{[1]}]`
 	to.wantContents("o Orders{} likes=4 heat[{[2]}]", derived)
 	from.changeCounter("o", "Increment", "likes")

@@ -106,7 +106,7 @@ func (o *owner) send(position string, changes ...load.Change) error {
 	return o.Load(o.t.Context(), rendered, o.checkpoint)
 }
 
-// orderChange returns a change to the document id in Orders that replaces the document's earlier
+// orderChange returns a change to the given document in Orders that replaces the document's earlier
 // output. The change has one row with the JSON body for each target. body also serves as the change
 // vector, so that different bodies count as different versions.
 func orderChange(id, body string, targets ...string) load.Change {

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-var errNoDatabaseServer = errors.New("the response is not that of a database server")
+var errNoDatabaseServer = errors.New("the response does not come from a database server")
 
 // discover fetches the nodes of the database from the first address that responds. It tries the
 // URLs of the connection string, and then the nodes that it already knows.

@@ -29,8 +29,7 @@ func TestRender_MatchesGolden(t *testing.T) {
 
 // Each case is a row, the number of its copies in the batch, and the expected number of INSERT
 // statements. The three cases exceed the limits on rows, parameters and bytes of a statement, in
-// that order. "(@p" occurs once in each inserted row and once in each DELETE, so its count shows
-// that no row was lost.
+// that order.
 func TestRender_RespectsServerLimits(t *testing.T) {
 	check := func(row string, count, want int) {
 		t.Helper()
@@ -40,6 +39,7 @@ func TestRender_RespectsServerLimits(t *testing.T) {
 		}
 		text := sqltest.Steps(t, New, sqltest.Options(baseConnectionString), b)
 		if got := strings.Count(text, "INSERT"); got != want ||
+			// "(@p" occurs once per inserted row and once per DELETE.
 			strings.Count(text, "(@p") != count+strings.Count(text, "DELETE") || strings.Contains(text, "@p2001") {
 			t.Errorf("%d rows %.30s make %d inserts, want %d that have all rows and at most 2000 parameters each", count, row, got, want)
 		}

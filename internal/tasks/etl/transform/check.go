@@ -115,7 +115,7 @@ func (t *Transformer) globals() (names []string, err error) {
 func (t *Transformer) resolveTargets(info *scriptInfo) error {
 	if t.anyTarget = info.computedTarget != nil; t.anyTarget && t.isRaven() {
 		return t.errorAt(*info.computedTarget,
-			"the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete the output of a document")
+			"the collection must be a string literal, as in loadTo('Orders', ...): the task has to know where to delete the output of a document")
 	}
 	if len(info.targets) == 0 && !t.anyTarget {
 		return t.errorAt(javascript.Token{},
@@ -168,7 +168,7 @@ func (t *Transformer) checkTarget(name string) error {
 	case name == "" && !hasDefaultExchange:
 		return errorf("the name of the target is empty")
 	case len(name) > targetBytesMax || strings.ContainsFunc(name, unicode.IsControl):
-		return errorf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
+		return errorf("the name of a target must have at most %d bytes, and no control characters", targetBytesMax)
 	}
 	names, property := t.declaredTargets()
 	matches := func(declared string) bool { // A table name may be quoted and qualified with a schema.

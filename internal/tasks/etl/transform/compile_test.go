@@ -32,7 +32,7 @@ func TestCompile_RejectsInvalidScripts(t *testing.T) {
 	wantError(kafkaDef, "loadToOrders({a: $customPartitionValue})", "belongs to ETL of the type Olap")
 	wantError(kafkaDef, "loadTo('', this)", "the name of the target is empty")
 	wantError(kafkaDef, "loadToOrders(this); function deleteDocumentsBehavior() {}", "this task sends no deletes")
-	wantError(ravenDef, "loadTo(this.Kind, this)", "the collection must be written out")
+	wantError(ravenDef, "loadTo(this.Kind, this)", "the collection must be a string literal")
 	wantError(ravenDef, "loadToOrders(this); addCounter(loadCounter('a'))", "is a method of what loadTo returns")
 	wantError(ravenDef, "loadToOrders(this); function deleteDocumentsOfOrderBehavior() {}", "does not read the collection Order; did you mean Orders?")
 	wantError(ravenDef, "loadToOrders(this); function deleteDocumentOfOrdersBehaviour() {}", "nothing calls deleteDocumentOfOrdersBehaviour")

@@ -54,7 +54,7 @@ func (r *run) Emit(number int, text []byte) (err error) {
 	case number == emitAttributes:
 		return setAttributes(&r.outputRows[len(r.outputRows)-1].Attributes, doc.Root())
 	}
-	return errorf("$emit() is not for scripts")
+	return errorf("scripts must not call $emit()")
 }
 
 // addRow adds an output row with a copy of body, in which markers and metadata are treated as
@@ -129,7 +129,7 @@ func scalarString(v jsondoc.Value) (text string, ok bool) {
 func setPartitions(row *load.Row, levels jsondoc.Value) error {
 	for level := range levels.Items() {
 		if level.Len() != 2 {
-			return errorf("a partition is a name and a value")
+			return errorf("a partition must have a name and a value")
 		}
 		p := load.Partition{Name: level.At(0).Str(), Value: nullPartition}
 		if text, ok := scalarString(level.At(1)); ok {

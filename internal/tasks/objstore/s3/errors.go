@@ -17,7 +17,7 @@ import (
 // Put then compares the content with the existing object. errBeyondEnd makes Get return an empty
 // reader. They are InvalidErrors so that they are not retried.
 var (
-	errNameTaken = objstore.Invalidf("the name is taken, or the upload is over")
+	errNameTaken = objstore.Invalidf("the name is taken, or the upload no longer exists")
 	errBeyondEnd = objstore.Invalidf("the range starts beyond the end of the file")
 )
 

@@ -24,7 +24,7 @@ var hostKeyTypes = [][]string{
 
 // errUnknownHostKey aborts a handshake in which the server's host key matches none of the
 // configured fingerprints. login then tries the next key type.
-var errUnknownHostKey = errors.New("another host key")
+var errUnknownHostKey = errors.New("unknown host key")
 
 // login opens an authenticated connection. It connects once per entry of hostKeyTypes until the
 // server presents a key with a configured fingerprint, and leaves that entry's index in

@@ -245,7 +245,7 @@ func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, f
 	for _, c := range b.Changes {
 		if id := strings.ToLower(c.ID); !c.Revision && len(c.Counters)+len(c.Series) == 0 {
 			if seen[id] {
-				s.violations = append(s.violations, c.ID+" is twice in a batch")
+				s.violations = append(s.violations, c.ID+" occurs twice in a batch")
 			}
 			seen[id] = true
 		}
