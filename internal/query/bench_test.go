@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BenchmarkRun measures queries that need no index, including reading their rows and includes. In
-// "include one", one is the name of a field that holds a document ID (see testDatabase.put).
+// BenchmarkRun measures queries that need no index, including reading their rows and includes. The
+// field "one" holds a document ID (see testDatabase.put).
 func BenchmarkRun(b *testing.B) {
 	d := newDatabase(b)
 	defer d.close(b)

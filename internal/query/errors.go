@@ -11,7 +11,7 @@ import (
 // InvalidError reports a query that is valid RQL but cannot be executed as written.
 type InvalidError = condition.InvalidError
 
-// UnknownSorterError reports an order by clause that names a custom sorter that does not exist.
+// UnknownSorterError reports a nonexistent custom sorter in an order by clause.
 type UnknownSorterError struct {
 	rql.Pos
 	Name string // as written in the query

@@ -91,7 +91,7 @@ type includeSet struct {
 	// ranges in series.
 	counterIndex map[string]int
 	hasSeries    map[IncludedSeries]bool
-	// unresolved holds the paths at which the current row's document has no value. They may refer
+	// unresolved holds the paths that have no value in the current row's document. They may refer
 	// to fields of the projection instead.
 	unresolved []*reference
 }

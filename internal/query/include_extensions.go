@@ -216,8 +216,8 @@ type IncludedRevision struct {
 }
 
 // planRevisionIncludes plans revisions(…). Clients quote paths, so a string is treated as a path
-// unless it is a date or has a colon, which marks a change vector. Any other string that is empty
-// or starts with a digit is rejected as a malformed date.
+// unless it is a date or contains a colon, which marks a change vector. Any other string that is
+// empty or starts with a digit is rejected as a malformed date.
 func (pl *planner) planRevisionIncludes(x *rql.IncludeRevisions) []revisionInclude {
 	var list []revisionInclude
 	for _, arg := range x.Args {

@@ -479,8 +479,6 @@ var rejectionCases = [][2]string{
 	{"from Users as u select { a: ‸; }", "unexpected token"},
 }
 
-// The last three queries exceed rql.ScriptTestsMax, rql.DepthMax and rql.SubscriptionBytesMax, in
-// that order.
 func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 	d := newShopDatabase(t)
 	for _, c := range rejectionCases {
@@ -491,6 +489,7 @@ func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 			t.Errorf("%s: want %q at %s, got %v", c[0], c[1], position, err)
 		}
 	}
+	// These exceed rql.ScriptTestsMax, rql.DepthMax and rql.SubscriptionBytesMax, in that order.
 	for _, text := range []string{
 		"from Users where " + strings.Repeat("Done or ", 65) + "true", "from Users where " + strings.Repeat("(", 200),
 		"from Users" + strings.Repeat(" ", 256<<10),

@@ -76,7 +76,7 @@ func (pl *planner) planScriptCondition(s *rql.Script) *program {
 // freeNames returns the identifiers in script s that the query does not define, and that may
 // therefore be fields. If the script binds such a name itself, its binding shadows the generated
 // one. The names of called functions are not returned. They are added to pl.undeclaredCalls, for
-// checkCalledFunctions, unless the script has a brace or an arrow and so may define functions.
+// checkCalledFunctions, unless the script contains a brace or an arrow and so may define functions.
 func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}

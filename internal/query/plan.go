@@ -108,7 +108,7 @@ type planner struct {
 	externalValues       []byte       // values from env that were bound into the plan
 	readsRelated         bool         // set by any clause that reads more than the row's document
 	revisions            bool         // see Plan.revisions
-	undeclaredCalls      []rql.Script // functions that JavaScript conditions call and the query does not declare
+	undeclaredCalls      []rql.Script // undeclared functions called by JavaScript conditions
 	err                  error
 }
 

@@ -113,8 +113,8 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 	return append(p.row.appendSearchMetadata(dst), '}')
 }
 
-// document returns the row's document if loadNumber is 0, and otherwise the first document that the
-// load item with this number found (see field.loadNumber). It returns nil if there is none.
+// document returns the row's document if loadNumber is 0, and otherwise the first document found by
+// that load item (see field.loadNumber). It returns nil if there is none.
 func (p *projector) document(loadNumber int) *docstore.Document {
 	if loadNumber == 0 {
 		return &p.row.Document
@@ -137,8 +137,8 @@ func (loadNumber wholeDocument) append(dst []byte, p *projector) ([]byte, bool, 
 	return p.row.Document.AppendJSON(dst), true, nil
 }
 
-// appendFromDocument appends the value of the field in doc. The whole @metadata object, and keys of
-// it that are not stored, come from appendServerMetadata.
+// appendFromDocument appends the value of the field in doc. The whole @metadata object, and its
+// keys that are not stored, come from appendServerMetadata.
 func (f *field) appendFromDocument(dst []byte, doc *docstore.Document) ([]byte, bool) {
 	if dst, ok := f.appendFromValue(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
 		return dst, ok

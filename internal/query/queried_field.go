@@ -21,8 +21,9 @@ type queriedField struct {
 }
 
 // checkFields rejects fields that the index cannot have, or only stores. An unknown field is
-// usually a typo, which an empty result would hide. A field that any index entry has ever had is
-// known, even if the definition lacks it. For a facet, an unknown field produces only a hint.
+// usually a typo, which an empty result would hide. A field counts as known if it ever appeared in
+// an index entry, even if the definition lacks it. For a facet, an unknown field produces only a
+// hint.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil

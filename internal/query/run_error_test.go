@@ -42,8 +42,8 @@ func (d *testDatabase) corrupt(t *testing.T, tree string) {
 // shorter result.
 //
 // Each case names a B+tree of the document store to corrupt, a query, and the method that must
-// fail. The trees "documents.collection" and "documents.id" are indexes of the documents table. In
-// "include one", one is a field that holds a document ID (see testDatabase.put).
+// fail. The trees "documents.collection" and "documents.id" are indexes of the documents table. The
+// field "one" holds a document ID (see testDatabase.put).
 func TestRun_ReportsCorruption(t *testing.T) {
 	wantCorrupt := func(tree, text, wantStep string) {
 		t.Helper()

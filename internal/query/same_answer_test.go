@@ -32,9 +32,8 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 		fi := newIndexFixture(t)
 		defer fi.checkAndClose(t)
 		if rapid.IntRange(0, 299).Draw(t, "many copies if 299") == 299 {
-			// Rarely, write 400 copies of each document. The list of the rows that have a term (its
-			// posting list) can then grow long enough to be stored as a bitmap, which uses other
-			// code paths.
+			// Rarely, write 400 copies of each document. A term's posting list can then grow long
+			// enough to be stored as a bitmap, which uses other code paths.
 			fi.copies = 400
 		}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {

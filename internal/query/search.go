@@ -120,7 +120,7 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 	}
 }
 
-// indexEntryJSON returns the terms that the index has for a hit, as a JSON object.
+// indexEntryJSON returns the indexed terms of a hit, as a JSON object.
 func (r *Result) indexEntryJSON(hit *inverted.Hit) ([]byte, error) {
 	values, err := r.db.Index.Reader.RowTerms(hit.Row)
 	if err != nil {

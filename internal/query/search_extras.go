@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// searchExtras holds the items of the include clause that request information about the search
-// itself rather than related documents: highlights, explanations and timings.
+// searchExtras holds the include items that request information about the search itself rather than
+// related documents: highlights, explanations and timings.
 type searchExtras struct {
 	highlights     []highlight
 	explanations   bool

@@ -178,8 +178,8 @@ func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
 }
 
 // Type tags of sort keys. The results of a sorter are ordered by type first. Arrays are ordered by
-// their items. keyEnd ends an array; it is the lowest tag, so that an array sorts before a longer
-// one that it is a prefix of.
+// their items. keyEnd ends an array; it is the lowest tag, so that an array sorts before any longer
+// array that starts with the same items.
 const (
 	keyEnd byte = iota
 	keyNull

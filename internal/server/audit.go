@@ -31,7 +31,7 @@ func (s *Server) AuditLog() *audit.Log { return s.audit }
 
 // openAudit opens the audit log, if the node has one. Only a secured node stores anchors of the log
 // (see audit.Anchor) in the cluster state. An anchor is a security record, and a cluster whose
-// state has any such record counts as secured (see state.State.Secured). An anchor from an
+// state contains any such record counts as secured (see state.State.Secured). An anchor from an
 // unsecured node would therefore wrongly mark its cluster as secured.
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
@@ -60,9 +60,9 @@ type diskAwareAnchors struct {
 	server *Server
 }
 
-// Store stores the anchor unless the disk is full. An anchor that advances the field First, the
-// number of the oldest entry to keep, is stored in any case, because it allows old audit files to
-// be deleted.
+// Store stores the anchor unless the disk is full. An anchor that advances Anchor.First, the number
+// of the oldest entry to keep, is stored in any case, because it allows old audit files to be
+// deleted.
 //
 // The temporary file that tests for free space has a suffix, so that it differs from the file of a
 // concurrent checkDiskSpace.

@@ -63,7 +63,7 @@ func startNode(t *testing.T, network *clustertest.Network, host string, settings
 }
 
 // restart stops the node if it is running, and starts it on the same disk. Only the given settings
-// apply; those of earlier starts are not kept.
+// apply; earlier settings are not kept.
 func (n *testNode) restart(settings ...string) {
 	n.t.Helper()
 	n.stop()
@@ -85,7 +85,7 @@ func (n *testNode) restart(settings ...string) {
 	})
 }
 
-// add makes the node other join the cluster of n.
+// add joins the given node to n's cluster.
 func (n *testNode) add(other *testNode) error {
 	_, err := n.Membership().ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
 	return err
@@ -266,10 +266,10 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	})
 }
 
-// A node of the cluster that was downgraded before it learned of the new cluster version has
-// nothing in its own Raft log that would stop it, so the other nodes must refuse it. The test
-// simulates the older build with a bare transport that has the identity of node C, but does not
-// report the newest cluster version that it knows (NewestVersion).
+// If a node is downgraded before it learns of the new cluster version, nothing in its own Raft log
+// stops it, so the other nodes must refuse it. The test simulates the older build with a bare
+// transport that has the identity of node C, but does not report the newest cluster version that it
+// knows (NewestVersion).
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

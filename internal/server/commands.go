@@ -118,15 +118,15 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 }
 
 // DeleteDatabases starts to delete databases, and waits until all reachable nodes have removed
-// their replicas. The parameter wait limits that time; 0 means the setting
-// Cluster.OperationTimeoutInSec. Reaching the limit is not an error. pending lists the tags of the
-// nodes that still have a replica, which they will remove later.
+// their replicas. A timeout of 0 means the setting Cluster.OperationTimeoutInSec. Timing out is not
+// an error. DeleteDatabases also returns the tags of the nodes that still have a replica, which
+// they will remove later.
 //
 // A *DatabaseEraseError means that some files on this node could not be removed. If deleting the
-// replicas on cmd.FromNodes would leave a database with only replicas that are not members,
-// DeleteDatabases deletes nothing and returns the error of membership.Service.CheckLastMember.
+// replicas on cmd.FromNodes would leave a database without any member replica, DeleteDatabases
+// deletes nothing and returns the error of membership.Service.CheckLastMember.
 func (s *Server) DeleteDatabases(
-	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
+	ctx context.Context, requestID string, cmd state.DeleteDatabases, timeout time.Duration,
 ) (result cluster.Result, pending []string, err error) {
 	for _, name := range cmd.Names {
 		if err := s.membership.CheckLastMember(name, cmd.FromNodes); err != nil {
@@ -137,10 +137,10 @@ func (s *Server) DeleteDatabases(
 	if err != nil {
 		return result, nil, err
 	}
-	if wait <= 0 {
-		wait = s.config.Cluster.OperationTimeout
+	if timeout <= 0 {
+		timeout = s.config.Cluster.OperationTimeout
 	}
-	waitCtx, cancel := context.WithTimeout(ctx, wait)
+	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for _, outcome := range result.Outcomes {
 		if !outcome.Done {

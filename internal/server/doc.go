@@ -32,7 +32,7 @@
 //     their database groups.
 //   - The links of a replica (replication.Set) replicate it with the other replicas and with other
 //     clusters.
-//   - A node is secured if it has an address with TLS.
+//   - A node is secured if it has a TLS address.
 //
 // On disk (layout.go), DataDir/lock excludes other servers, DataDir/System holds the Raft log and
 // the cluster state, and DataDir/Databases/<name> holds a database.

@@ -70,8 +70,8 @@ func (m *shutdownMarker) markClosed(db *database.DB) {
 	}
 }
 
-// loadConsumedEtag sets r.consumedEtag to the highest etag of this replica that the saved position
-// of any subscription includes. The positions are in the Raft log, so they survive a rollback of
+// loadConsumedEtag sets r.consumedEtag to the highest etag of this replica found in any
+// subscription's saved position. The positions are in the Raft log, so they survive a rollback of
 // the database's files. If this etag is higher than the last etag in the files, the files have been
 // rolled back.
 func (r *localReplica) loadConsumedEtag(s *Server) {

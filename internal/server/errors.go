@@ -68,8 +68,7 @@ func (e *DataDirInUseError) Error() string {
 }
 
 // InMemoryError reports an operation on the files of a database that is kept in memory. Its message
-// ends with the words that RavenDB uses in this situation, about a failed cast, because RavenDB's
-// clients recognize the error by them.
+// ends with RavenDB's text about a failed cast, because RavenDB's clients match on that text.
 type InMemoryError struct{ Name string }
 
 func (e *InMemoryError) Kind() fault.Kind { return fault.Invalid }

@@ -94,9 +94,9 @@ type linkedDB struct {
 	links *replication.Set
 }
 
-// attachmentSource returns the replica from which other nodes fetch the content of attachments.
-// That includes a replica in handover; otherwise its documents with attachments could never be
-// handed over.
+// attachmentSource returns the replica from which other nodes fetch attachment content. That
+// includes a replica in handover; otherwise its documents with attachments could never be handed
+// over.
 func (s *Server) attachmentSource(ctx context.Context, name, id string) (*linkedDB, error) {
 	if r, ok := s.replicas.Load().find(name); ok && r.Record.ID == id {
 		if handover := r.handover.Load(); handover != nil {

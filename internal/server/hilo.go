@@ -57,8 +57,8 @@ type initialSync struct {
 	timedOut bool          // a caller has timed out, so later callers do not wait
 }
 
-// add records that the replica has received all changes that the node with the given tag had when
-// it connected.
+// add records that the replica has received all of the given node's changes as of the time it
+// connected.
 func (s *initialSync) add(tag string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

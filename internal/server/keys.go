@@ -64,8 +64,7 @@ func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time
 }
 
 // KeyringDatabase returns the value that identifies the named database to the keyring. Its ID is
-// empty, so it matches the key in the database's directory regardless of the database ID that the
-// key belongs to.
+// empty, so it matches the key in the database's directory regardless of the key's database ID.
 func KeyringDatabase(c config.Config, name string) keyring.Database {
 	return keyring.Database{Name: name, Dir: layout{root: c.DataDir}.database(name)}
 }

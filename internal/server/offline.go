@@ -12,10 +12,10 @@ import (
 )
 
 // offlineWork is work on the files of a database that requires the database to be closed, such as
-// compaction. It runs in a localReplica of its own, which closes the database that the previous
-// localReplica has opened, and returns busyErr to all callers of the database. When the work has
-// ended, the next localReplica reopens the database. The work is canceled if the desired state of
-// the database changes, for example because the database is deleted.
+// compaction. It runs in a localReplica of its own, which closes the database opened by its
+// predecessor, and returns busyErr to all callers of the database. When the work has ended, the
+// next localReplica reopens the database. The work is canceled if the desired state of the database
+// changes, for example because the database is deleted.
 type offlineWork struct {
 	name    string
 	busyErr error // the error that Server.Database returns while the work runs

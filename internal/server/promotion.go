@@ -20,19 +20,19 @@ import (
 
 // A replica that is not a member of its group, because it is new (a promotable) or has fallen
 // behind (a rehab), determines by itself whether it has caught up. It fetches the current position
-// of its mentor, a change vector that covers all writes that the mentor has, and waits until first
-// its data and then its indexes have reached that position. If that takes less than catchUpLagMax,
-// it reports this to the leader, whose observer promotes it. The replica therefore never has to be
+// of its mentor, a change vector covering all of the mentor's writes, and waits until first its
+// data and then its indexes have reached that position. If that takes less than catchUpLagMax, it
+// reports this to the leader, whose observer promotes it. The replica therefore never has to be
 // exactly equal to its mentor, which might never happen under continuous writes.
 
 const (
 	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
-	// It allows for one indexing batch, and for the delay with which a replica relays the changes
-	// that it has received from other replicas.
+	// It allows for one indexing batch, and for the delay with which a replica relays changes
+	// received from other replicas.
 	catchUpLagMax = 5 * time.Second
-	// positionService is the name of the service between nodes that returns the position of a
-	// replica. The request is the ID and the name of a database, separated by a space. The response
-	// is a change vector that covers everything that the node has of that database.
+	// positionService is the name of the peer service that returns the position of a replica. The
+	// request is the ID and the name of a database, separated by a space. The response is a change
+	// vector covering all writes in the node's replica.
 	positionService = "position"
 )
 
@@ -191,7 +191,7 @@ func (s *Server) fetchPosition(ctx context.Context, tag string, record *state.Da
 		return nil, err
 	}
 	if kind != positionResponse {
-		return nil, fmt.Errorf("node %s sent a message of kind %d", tag, kind)
+		return nil, fmt.Errorf("node %s sent an unexpected message of kind %d", tag, kind)
 	}
 	return changevector.Parse(string(text))
 }

@@ -28,7 +28,7 @@ import (
 // waits for this one to end, and closes its database.
 //
 // A localReplica is settled when it has reached the desired state or has failed to. The fields that
-// describe the outcome are written before settled is closed, and other goroutines read them only
+// describe the outcome are written before r.settled is closed, and other goroutines read them only
 // afterwards.
 type localReplica struct {
 	replica.Replica // DB is nil unless the database is open
@@ -40,13 +40,13 @@ type localReplica struct {
 	isRetry bool         // prev failed to reach the same desired state, and has already logged the error
 	offline *offlineWork // work to run on the closed database instead; usually nil
 	settled chan struct{}
-	// ended is closed when the next localReplica may start. That is always after settled is closed.
-	// A localReplica for offline work is settled from the start, and ends when the work has
+	// ended is closed when the next localReplica may start. That is always after r.settled is
+	// closed. A localReplica for offline work is settled from the start, and ends when the work has
 	// finished.
 	ended chan struct{}
 	err   error // the error returned to callers; never nil if DB is nil
 
-	// The state of each service for the open database. The field ongoing is atomic because the
+	// The state of each service for the open database. localReplica.ongoing is atomic because the
 	// reconcile loop reads it while the database is still being opened.
 	clusterTx     *clustertx.Replica
 	subscriptions *subscriptions.Replica
@@ -306,9 +306,9 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		return database.Options{}, err
 	}
 	c, err := s.config.ForDatabase(record.Settings)
-	// The cluster stores records without validating them (see package dbrecord), so a whole record
-	// that was not validated before it was proposed may have brought invalid settings with it. That
-	// must not prevent the database from opening.
+	// The cluster stores records without validating them (see package dbrecord), so a record
+	// proposed as a whole may contain invalid settings. That must not prevent the database from
+	// opening.
 	if err != nil {
 		s.log.Warn("invalid database settings ignored", "db", record.Name, "err", err)
 	}

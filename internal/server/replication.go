@@ -46,8 +46,8 @@ func (s *Server) sendAttachmentContent(ctx context.Context, conn *transport.Conn
 	}
 }
 
-// stageAttachment handles a connection on which another replica announces an attachment that it is
-// about to attach. This node then stages the attachment, that is, fetches its content in advance.
+// stageAttachment handles a connection on which another replica announces an upcoming attachment.
+// This node then stages the attachment, that is, fetches its content in advance.
 func (s *Server) stageAttachment(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {

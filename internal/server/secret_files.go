@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// secretFromFile reads a secret from a file in dir, where an operator has put it in the way that
-// Docker and Kubernetes mount secrets. It bypasses vfs in order to use os.Root, which follows the
-// symbolic links that Kubernetes creates inside the directory, but no link that leads out of it.
+// secretFromFile reads a secret from a file in dir, laid out like a Docker or Kubernetes secret
+// mount. It bypasses vfs in order to use os.Root, which follows the symbolic links that Kubernetes
+// creates inside the directory, but no link that leads out of it.
 func secretFromFile(dir, name string) (redact.Value, error) {
 	if err := security.CheckSecretName(name); err != nil {
 		return redact.Value{}, err

@@ -19,8 +19,7 @@ func (s *Server) Secrets() (*security.Secrets, error) {
 }
 
 // Secret returns the named secret, for tasks that connect to other systems. It looks in the
-// cluster's secret store first, and then for a file with that name in the directory that the
-// setting Security.SecretsDirectory names.
+// cluster's secret store first, and then for a file with that name in Security.SecretsDirectory.
 func (s *Server) Secret(name string) (redact.Value, error) {
 	dir := s.Config().SecretsDir
 	if s.security != nil {

@@ -66,7 +66,7 @@ type Options struct {
 	Network transport.Network
 	// OpenTarget connects to remote backup targets. If it is nil, only local folders can be used.
 	OpenTarget objstore.Connector
-	// Drivers connect to the systems that connection strings name. A task whose driver is missing
+	// Drivers connect to the systems named in connection strings. A task whose driver is missing
 	// reports an error.
 	Drivers load.Drivers
 	// Consumers connect queue sinks to the systems that they read from.

@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// keyService is the name of the service between nodes that sends the key of an encrypted database
-// to a node with a replica of it. It requires mutual TLS. See ADR 0067.
+// keyService is the name of the peer service that sends the key of an encrypted database to a node
+// with a replica of it. It requires mutual TLS. See ADR 0067.
 const keyService = "database key"
 
 // Message kinds of keyService.
@@ -69,7 +69,7 @@ func (s *Server) obtainSharedKey(ctx context.Context, record *state.Database, db
 }
 
 // requestKeyFromPeers requests the key from all other replicas concurrently. key is nil if none of
-// them sent it. unknown lists the nodes that may have a key but have not sent it.
+// them sent it. The second result lists the nodes that may have a key but have not sent it.
 func (s *Server) requestKeyFromPeers(ctx context.Context, record *state.Database) (key *[secret.KeyBytes]byte, unknown []string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

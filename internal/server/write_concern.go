@@ -9,9 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// writeQuorum returns the write quorum of a database for the node with the tag self: the other
-// nodes whose confirmations of a write count, and how many of them must confirm it to make a
-// majority.
+// writeQuorum returns the write quorum of a database as seen from the given node: the peers that
+// can confirm a write, and how many confirmations make a majority.
 //
 // With the write concern Majority, the majority is computed over the whole database group, so that
 // it shrinks neither when members move to rehab nor while a restored database has only one member.

@@ -56,7 +56,7 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	if err != nil || result.Removed {
 		return result, err
 	}
-	// The new record holds the name, so the note that MergeName may have left no longer needs it.
+	// The new record holds the name, so remove it from any note that MergeName left.
 	if result.Created {
 		if err := updateNote(tx, seriesKey, func(n *note) { n.name = "" }); err != nil {
 			return result, err
@@ -64,7 +64,7 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	}
 	if !result.Changed && changevector.IsReceived(vector) {
 		// A segment from another cluster has a new vector on each arrival. Merging that vector
-		// without a change of the entries would be a write, and the clusters would send it back and
+		// when no entry changed would still be a write, and the clusters would send it back and
 		// forth forever.
 		return result, nil
 	}

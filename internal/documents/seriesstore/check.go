@@ -73,7 +73,7 @@ func (c *checker) checkSegments() {
 			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment's start does not match its key"})
 		case sameSeries && key.At < prevEnd:
 			c.report(&CorruptError{
-				Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String(),
+				Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments overlap at " + key.At.String(),
 			})
 		}
 		prevEnd = segment.End()

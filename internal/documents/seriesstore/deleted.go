@@ -25,9 +25,9 @@ func (t *rangeTombstone) covers(o *rangeTombstone) bool {
 	return t.from <= o.from && t.to >= o.to && t.round >= o.round
 }
 
-// addTombstone stores a range that was deleted on this replica. Of the series' newest
-// rangesMergedMax tombstones, it replaces the ones that the new range covers. The range does not
-// affect entries that are written afterwards, because they have a later round.
+// addTombstone stores a range that was deleted on this replica. The new range replaces any
+// tombstones that it covers among the series' newest rangesMergedMax. The range does not affect
+// entries that are written afterwards, because they have a later round.
 func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp Stamp) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {

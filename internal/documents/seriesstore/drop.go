@@ -75,8 +75,8 @@ func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, m
 // normally the record too. If both of these conditions hold, it keeps the record until the deletion
 // has been propagated to the rollups:
 //   - The entries were deleted, as opposed to removed by retention or repair.
-//   - The series has been rolled up. Either this replica did that, so that the record has the
-//     fingerprint of a rule, or another replica did, so that a rollup series exists.
+//   - The series has been rolled up. That is, the record holds a rule fingerprint (a local rollup),
+//     or a rollup series exists (written by another replica).
 func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Record, mode writeMode) error {
 	if err := s.dropSegments(tx, seriesKey); err != nil {
 		return err

@@ -12,9 +12,9 @@ import (
 // therefore no Record.
 type note struct {
 	round uint32 // round for new entries, higher than the round of any deleted range
-	// name is the name of the series in the casing in which its document lists it. It is set only
-	// while a replicated document has arrived before the first segment of the series, because
-	// segments hold only the lowercase name.
+	// name is the series name, cased as in its document. It is set only between the arrival of a
+	// replicated document and the arrival of the series' first segment, because segments hold only
+	// the lowercase name.
 	name string
 }
 

@@ -19,9 +19,8 @@ func (r *Record) IsDue(config *timeseries.CollectionConfiguration, now timeserie
 	return r.needsRollup(rule, now) || r.Start < rule.Cutoff(now)
 }
 
-// needsRollup reports whether the rule rolls up the series, and some time frame that is already
-// over has changed since it was last rolled up. The frame that contains the given time is not over
-// yet.
+// needsRollup reports whether the rule rolls up the series, and a completed time frame has changed
+// since the last rollup. The frame containing the given time is not complete.
 func (r *Record) needsRollup(rule timeseries.Rule, now timeseries.Instant) bool {
 	pending := r.pendingRollup(rule)
 	return rule.Target != "" && !pending.empty() && pending.from < rule.Frame.Start(now)

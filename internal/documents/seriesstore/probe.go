@@ -11,8 +11,8 @@ import (
 )
 
 // SegmentProbe is a segment that one replica sends to another, to ask whether the other replica
-// still has its entries. A replica that was disconnected finds the deletions that it has missed in
-// this way; see bundle.Probe.
+// still has its entries. This is how a reconnected replica finds the deletions it missed; see
+// bundle.Probe.
 type SegmentProbe struct {
 	Document []byte // lowercase ID
 	Name     string // in lowercase

@@ -46,7 +46,7 @@ func (r *Record) append(dst []byte) []byte {
 	return append(append(dst, r.Collection...), r.Name...)
 }
 
-// decodeRecord decodes the value that Record.append has written for the given series key.
+// decodeRecord decodes the output of Record.append for the given series key.
 func decodeRecord(seriesKey, value []byte) (Record, error) {
 	document, name, ok := seriesrow.SplitSeriesKey(seriesKey)
 	if !ok || len(value) < recordHeaderBytes || value[0] != recordVersion {

@@ -73,8 +73,8 @@ func (s *Store) Restore(tx *storage.WriteTx, id SeriesID, entries []timeseries.E
 	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
 }
 
-// add implements Append, Increment and Restore. It applies change, which must write exactly the
-// given entries, to the time range that these entries span.
+// add implements Append, Increment and Restore. It runs the changeFunc on the time range of the
+// given entries; the function must write exactly those entries.
 func (s *Store) add(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry, change changeFunc) (WriteResult, error) {
 	if len(entries) == 0 {
 		return WriteResult{Name: id.Name}, nil
@@ -103,8 +103,8 @@ func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Ins
 // changeFunc applies a change to a series.
 type changeFunc func(*timeseries.Series) (timeseries.Change, error)
 
-// writeMode is the reason why a series is being changed. It shows applyChange what the changeFunc
-// may do to the entries.
+// writeMode is the reason why a series is being changed. It determines what the changeFunc may do
+// to the entries.
 type writeMode uint8
 
 const (

@@ -122,7 +122,7 @@ type openFrame struct {
 	groups map[string]*group
 }
 
-// endsBefore reports whether a frame is open, and at is past its end.
+// endsBefore reports whether a frame is open, and the given time is past its end.
 func (f *openFrame) endsBefore(at Instant) bool {
 	return len(f.groups) > 0 && f.query.Frame != (Frame{}) && at >= f.to
 }

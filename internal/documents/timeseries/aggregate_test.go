@@ -237,8 +237,8 @@ func TestAggregate_MergesRollupEntries(t *testing.T) {
 	}
 }
 
-// The frames of seconds 0, 4 and 5 have the maximums 10, 30 and 0, and the three frames after
-// second 0 are empty. Each case lists the expected maximum of every bucket.
+// The one-second buckets at 0s, 4s and 5s have maximum values 10, 30 and 0, and the buckets at 1s
+// to 3s are empty. Each case lists the expected maximum of every bucket.
 func TestAggregate_FillsGaps(t *testing.T) {
 	wantResults := func(mode timeseries.Fill, want ...float64) {
 		t.Helper()
@@ -252,7 +252,7 @@ func TestAggregate_FillsGaps(t *testing.T) {
 			got = append(got, b.Results[0][0])
 			filled := mode != timeseries.FillNone && i > 0 && i < 4
 			if (b.Entries == 0) != filled || (b.Results[1][0] == 0) != filled || mode != timeseries.FillNone && b.From != timeseries.Instant(i)*second {
-				t.Errorf("bucket %d = %+v, want consecutive frames, with no entries exactly in the interpolated buckets", i, b)
+				t.Errorf("bucket %d = %+v, want consecutive frames, and a bucket to be empty if and only if it is interpolated", i, b)
 			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -266,8 +266,6 @@ func TestAggregate_FillsGaps(t *testing.T) {
 	wantResults(timeseries.FillNext, 10, 30, 30, 30, 30, 0)
 }
 
-// The first cases ask for measures that need raw entries, on rollup entries. The last case would
-// fill the gap between 1970 and 2024 with one-second frames, which exceeds BucketsMax.
 func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 	hour := timeseries.Frame{Millis: 3600 * second}
 	wantError := func(q timeseries.Query, isRollup bool, want fault.Kind) {
@@ -281,6 +279,7 @@ func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 			t.Errorf("Aggregate(%+v) returned %v, want kind fault.Invalid, or fault.TooLarge for the one-second frames", q, last)
 		}
 	}
+	// These measures need raw entries, so they fail on rollup entries.
 	for _, m := range allMeasures[7:] {
 		wantError(timeseries.Query{Frame: hour, Measures: []timeseries.Measure{m}}, true, fault.Invalid)
 	}
@@ -292,5 +291,6 @@ func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 	wantError(timeseries.Query{Frame: hour, ByTag: true, Fill: timeseries.FillLast}, false, fault.Invalid)
 	wantError(timeseries.Query{Frame: timeseries.Frame{Months: 1, Millis: 1}}, false, fault.Invalid)
 	wantError(timeseries.Query{Frame: timeseries.Frame{Millis: -1}}, false, fault.Invalid)
+	// Filling the gap between 1970 and 2024 with one-second frames exceeds BucketsMax.
 	wantError(timeseries.Query{Frame: timeseries.Frame{Millis: second}, Fill: timeseries.FillLast}, false, fault.TooLarge)
 }

@@ -20,14 +20,13 @@ func months(n int32) timeseries.TimeValue {
 	return timeseries.TimeValue{Value: n, Unit: timeseries.Month}
 }
 
-// policy returns a policy whose rollup entries are kept for retention, and each summarize a frame
-// of the length aggregation.
+// policy returns a policy with the given retention time and aggregation time.
 func policy(name string, retention, aggregation timeseries.TimeValue) timeseries.Policy {
 	return timeseries.Policy{Name: name, RetentionTime: retention, AggregationTime: aggregation}
 }
 
-// newConfiguration returns a configuration for the collection Users, in which raw entries have the
-// retention raw. If raw is zero, the raw policy is left unset.
+// newConfiguration returns a configuration for the collection Users, with the given retention for
+// raw entries. If that is zero, the raw policy is left unset.
 func newConfiguration(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
 	c := &timeseries.CollectionConfiguration{Policies: policies}
 	if raw != (timeseries.TimeValue{}) {

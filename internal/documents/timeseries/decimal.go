@@ -34,15 +34,15 @@ type decimalStep struct {
 // cost returns the encoded size of the step in bits, including its prefix of three bits.
 func (s decimalStep) cost() int { return 3 + decimalsBits + unitClassBits + unitBits[s.class] }
 
-// apply returns the number that results from applying the step to before, whose magnitude must be
-// below decimalMax.
+// apply returns the result of applying the step to the given number, whose magnitude must be below
+// decimalMax.
 func (s decimalStep) apply(before float64) float64 {
 	power := powersOfTen[s.decimals]
 	return float64(int64(math.Round(before*power))+s.units) / power
 }
 
-// findDecimalStep returns the step with the fewest decimals that leads exactly from before to
-// after, if there is one.
+// findDecimalStep returns the step with the fewest decimals that leads exactly from the first
+// number to the second, if there is one.
 func findDecimalStep(before, after float64) (decimalStep, bool) {
 	if !(math.Abs(before) < decimalMax && math.Abs(after) < decimalMax) { // also true for NaN
 		return decimalStep{}, false

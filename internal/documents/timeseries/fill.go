@@ -35,10 +35,10 @@ func fillGaps(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error
 	}
 }
 
-// fillGap yields the interpolated buckets between before and after. It returns false if the
+// fillGap yields the interpolated buckets between the two given buckets. It returns false if the
 // consumer has stopped, or on an error.
 func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (bool, error) {
-	distance := 1 // number of frames from before to after
+	distance := 1 // number of frames from the first bucket to the second
 	for from := before.To; from < after.From; from = q.Frame.Next(from) {
 		if distance++; distance > BucketsMax {
 			return false, &LimitError{What: "time frames to interpolate in one gap", Got: distance, Max: BucketsMax}

@@ -26,7 +26,8 @@ func (f Frame) check() error {
 	return nil
 }
 
-// Start returns the start of the frame that contains at, which must be within the years 1 to 9999.
+// Start returns the start of the frame that contains the given time, which must be within the years
+// 1 to 9999.
 func (f Frame) Start(at Instant) Instant {
 	if f.Months == 0 {
 		since := int64(at - InstantMin)

@@ -7,7 +7,7 @@ import (
 )
 
 // Incoming is a segment from another replica, in which the entries that this replica has deleted
-// are marked as dead. The marks are only in the field entries: the embedded Segment is unchanged.
+// are marked as dead. Only Incoming.entries holds the marks: the embedded Segment is unchanged.
 type Incoming struct {
 	Segment
 	key     Key     // key of the first entry

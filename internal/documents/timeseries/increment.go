@@ -50,7 +50,7 @@ func checkIncrement(replica string, e Entry) error {
 	}
 	for _, v := range e.Values {
 		if math.IsNaN(v) || math.IsInf(v, 0) {
-			return invalidf("the increment at %s is not a finite number", e.At)
+			return invalidf("the increment at %s must be a finite number", e.At)
 		}
 	}
 	return e.check()
@@ -146,8 +146,8 @@ func (s *Sum) add(e Entry) {
 		*s = Sum{Entry: Entry{At: e.At, Tag: sumTag}, Nodes: map[string][]float64{}}
 	}
 	s.Values = addValues(s.Values, e.Values)
-	// After its prefix, the tag has the node tag, a hyphen and the database ID. Tags from earlier
-	// releases end after the node tag.
+	// After its prefix, the tag contains the node tag, a hyphen and the database ID. Tags from
+	// earlier releases end after the node tag.
 	node, _, _ := strings.Cut(e.Tag[min(len(incrementTag), len(e.Tag)):], "-")
 	s.Nodes[node] = addValues(s.Nodes[node], e.Values)
 }

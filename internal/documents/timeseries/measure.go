@@ -65,7 +65,7 @@ type rawStats struct {
 	values          []float64 // kept only for a percentile
 }
 
-// add adds the value v at time at. n is the number of the column's values, including v.
+// add adds the value v with its timestamp. n is the number of the column's values, including v.
 func (s *rawStats) add(at Instant, v float64, n int, keepValues bool) {
 	if n == 1 {
 		s.firstAt = at

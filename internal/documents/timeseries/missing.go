@@ -8,9 +8,9 @@ import "slices"
 // An entry counts as present if this series has a live entry with the same key, and merging the two
 // would leave the local entry unchanged.
 //
-// Missing and RemoveMissing let a replica that was disconnected find the deletions that it has
-// missed. That replica sends segments that this replica must once have had, so any entry that is
-// missing here has been deleted. See bundle.Probe.
+// Missing and RemoveMissing let a reconnected replica find the deletions it missed. That replica
+// sends segments that this replica must once have had, so any entry that is missing here has been
+// deleted. See bundle.Probe.
 func (v View) Missing(other Segment) ([]byte, error) {
 	entries, err := other.decode()
 	if err != nil {
@@ -63,9 +63,8 @@ func (k Kind) supersedes(a, b Entry) bool {
 }
 
 // RemoveMissing removes the entries that another replica lacks, and leaves no dead entries in their
-// place. The argument sent is the copy of a local segment that this replica has sent to the other
-// one, and bitmap is the other replica's result of Missing for that copy. An entry that has changed
-// since the copy was made is kept.
+// place. It takes the copy of a local segment that was sent to the other replica, and the bitmap
+// that Missing returned there. An entry that has changed since the copy was made is kept.
 func (s *Series) RemoveMissing(sent Segment, bitmap []byte) (Change, error) {
 	entries, err := sent.decode()
 	if err != nil {

@@ -46,11 +46,11 @@ func CheckRolledUp(entries []Entry) error {
 func CheckName(name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
-		return invalidf("the name of a time series is empty")
+		return invalidf("the name of a time series must not be empty")
 	case len(name) > NameBytesMax:
 		return &LimitError{What: "bytes in a time series name", Got: len(name), Max: NameBytesMax}
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
-		return invalidf("the name of a time series has unprintable characters: %q", name)
+		return invalidf("the name of a time series must not contain unprintable characters: %q", name)
 	case strings.Contains(name, rollupSeparator):
 		return invalidf("the name of a time series cannot contain %q, which is reserved for rollups: %q", rollupSeparator, name)
 	case len(name) == len(incrementalPrefix) && KindOf(name) == Incremental:

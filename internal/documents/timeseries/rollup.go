@@ -48,8 +48,8 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	return rule, true
 }
 
-// Fingerprint returns a hash that distinguishes rules that produce different rollups from the same
-// entries. It is never 0.
+// Fingerprint returns a hash that differs between rules if they produce different rollups from the
+// same entries. It is never 0.
 func (r Rule) Fingerprint() uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(strings.ToLower(r.Target)))
@@ -146,7 +146,7 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 }
 
 // rollUpBatch rolls up the frames in the range [from, end). It may stop early, to bound its memory
-// and the time that other writes must wait. The result until is the exclusive end of the range that
+// and the time that other writes must wait. It also returns the exclusive end of the range that the
 // batch covers.
 func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until Instant, err error) {
 	entriesRead := 0

@@ -42,7 +42,8 @@ func drawTime(t *rapid.T, label string) timeseries.Instant {
 		})).Draw(t, label)
 }
 
-// drawRange returns a time range. It may have an open end, and is empty if from is after to.
+// drawRange returns a time range. It may have an open end, and is empty if its start is after its
+// end.
 func drawRange(t *rapid.T) (from, to timeseries.Instant) {
 	from, to = drawTime(t, "from"), drawTime(t, "to")
 	switch rapid.IntRange(0, 5).Draw(t, "open") {

@@ -53,8 +53,8 @@ func (v TimeValue) Frame() Frame {
 	return Frame{Millis: int64(v.Value) * millisPerSecond}
 }
 
-// Before subtracts v from at, and returns at least InstantMin. Months are calendar months. If the
-// resulting month lacks the day, its last day is used.
+// Before subtracts v from the given time, and returns at least InstantMin. Months are calendar
+// months. If the resulting month lacks the day, its last day is used.
 func (v TimeValue) Before(at Instant) Instant {
 	switch v.Unit {
 	case Second:

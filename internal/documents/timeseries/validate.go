@@ -108,7 +108,8 @@ func (c *CollectionConfiguration) checkChain() error {
 	return nil
 }
 
-// checkDivides returns an error unless each frame of long consists of whole frames of short.
+// checkDivides returns an error unless each frame of the longer policy consists of whole frames of
+// the shorter one.
 func checkDivides(short, long Policy) error {
 	a, b := short.AggregationTime, long.AggregationTime
 	switch {

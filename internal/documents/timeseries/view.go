@@ -237,10 +237,9 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	return at, err == nil && remaining < max(n, 1), err
 }
 
-// countBackward counts the distinct times of live entries from the end of s. It decrements the
-// argument remaining for each, and stops at 0. The argument earliest is the earliest time counted
-// so far, which is not counted again; it is meaningless if noneCounted is set. countBackward
-// returns the updated values of earliest and remaining.
+// countBackward counts the distinct times of live entries from the end of s. It takes and returns
+// the earliest time counted so far and the number of times left to count, and stops when none are
+// left. The earliest time is not counted again, and is ignored if noneCounted is set.
 func (v View) countBackward(s Segment, earliest Instant, remaining int, noneCounted bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {

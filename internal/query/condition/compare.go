@@ -39,8 +39,8 @@ func (f field) within(rng *valueRange) predicate {
 	return f.matching(rng.has)
 }
 
-// comparisonRange returns the range described by "f op v". at is the operand that v came from, for
-// error positions.
+// comparisonRange returns the range described by "f op v". Errors are reported at the given
+// operand, the source of v.
 func (b *builder) comparisonRange(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *valueRange {
 	rng := &valueRange{mode: f.mode}
 	switch op {

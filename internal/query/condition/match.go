@@ -43,7 +43,7 @@ func (b *builder) match(c *rql.Match) predicate {
 
 // pattern returns a function that reports whether the regular expression matches anywhere in a
 // string. If the pattern is invalid or too long, it records an error and returns nil. The error
-// message omits the flag (?i), which is added here and which the user did not write.
+// message omits the flag (?i), which is added here rather than by the user.
 func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(string) bool {
 	if len(pattern) > PatternBytesMax {
 		b.reject(at, "the pattern has more than "+strconv.Itoa(PatternBytesMax)+" bytes", "")

@@ -64,8 +64,8 @@ func Words(v jsondoc.Value) string {
 	return strings.Join(texts, " ")
 }
 
-// number evaluates v as a number from low to high, and records an error otherwise. what names the
-// argument in the message, for example "the distance".
+// number evaluates v as a number from low to high, and records an error otherwise. The message
+// refers to v by the given description, for example "the distance".
 func (b *builder) number(v rql.Value, low, high float64, what string) float64 {
 	f, ok := b.value(v).Float64()
 	if b.err == nil && (!ok || f < low || f > high) {

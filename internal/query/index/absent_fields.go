@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
-// Presence returns the tracker of which fields the documents have. Fields that no document has are
+// Presence returns the tracker of which fields occur in documents. Fields that no document has are
 // kept out of auto-indexes; see docs/adr/0092-absent-fields.md.
 func (s *Set) Presence() *schema.Presence { return s.presence }
 
@@ -38,7 +38,7 @@ func (r Requirements) Without(paths []string) Requirements {
 	return r
 }
 
-// FieldWatch detects whether auto-indexes process a document that has one of a set of paths. An
+// FieldWatch detects whether auto-indexes process a document containing any of a set of paths. An
 // index that lacks a field can serve a query on that field as long as no indexed document has it. A
 // document may gain the field after the query has found it absent, so the query keeps a watch from
 // before that check until it has opened its index snapshot.
@@ -89,7 +89,7 @@ func (s *Set) updateWatches(change func([]*FieldWatch) []*FieldWatch) {
 }
 
 // notifyWatches is called for each document that x maps. If x is an auto-index, it marks the paths
-// that the document has as seen, in every watch on the collection of x.
+// present in the document as seen, in every watch on the collection of x.
 func (x *Index) notifyWatches(root jsondoc.Value) {
 	watches := x.set.watches.Load()
 	if watches == nil || len(*watches) == 0 || x.spec.Load().automatic == nil {

@@ -34,9 +34,9 @@ func Adopt(o Options) error {
 	return nil
 }
 
-// errReadCompareExchange rejects a restored index that has read compare-exchange values. The
-// cluster numbers the changes to these values, and the index stores the number of the last change
-// that it has processed. A restored database gets new numbers, so the stored one is meaningless.
+// errReadCompareExchange rejects a restored index that has read compare-exchange values. Such an
+// index stores the Raft index of the last change it processed. A restored database gets new Raft
+// indexes, so the stored one is meaningless.
 var errReadCompareExchange = errors.New("it depends on compare-exchange values of the original database")
 
 func (s *Set) adopt(dir string) error {

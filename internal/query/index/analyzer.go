@@ -53,8 +53,8 @@ func compileRecipe(name, code string) (recipe string, err error) {
 	return r.String(), nil
 }
 
-// customAnalyzers holds the analyzers that a database has in addition to the built-in ones. It maps
-// lowercase names to recipes.
+// customAnalyzers holds the user-defined analyzers of a database. It maps lowercase names to
+// recipes.
 type customAnalyzers map[string]string
 
 // parseAnalyzers parses a JSON object that maps names to analyzers. It skips invalid analyzers and

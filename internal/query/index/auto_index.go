@@ -163,8 +163,8 @@ func (r Requirements) has(f RequiredField) bool {
 }
 
 // mergeAutoDefinitions returns the definition of an index that serves req and also replaces the
-// indexes in others that have the same granularity. A collection thus converges to one auto-index,
-// or to several with about autoIndexFieldsMax fields each.
+// given indexes of the same granularity. A collection thus converges to one auto-index, or to
+// several with about autoIndexFieldsMax fields each.
 func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefinition {
 	req = req.canonical()
 	narrowFirst := slices.SortedStableFunc(slices.Values(others),

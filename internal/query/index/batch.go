@@ -34,8 +34,8 @@ type batch struct {
 	entries      []entry.Entry
 	failures     []Failure
 	references   []itemReferences // references of the mapped items, if maps load other documents
-	// how far the batch has come in mapping the items that depend on each changed document,
-	// compare-exchange value or series; see setRemap
+	// progress in remapping the items that depend on each changed document, compare-exchange value
+	// or series; see setRemap
 	remap      map[string]string
 	indexTx    *storage.ReadTx // the state of the index before this batch
 	extensions extensionState  // see extension_items.go
@@ -43,10 +43,10 @@ type batch struct {
 
 	onMapped func(document string, entries []entry.Entry) // if set, receives the output of the maps
 
-	// the number of the last indexed compare-exchange change, which the batch commits to metaTree;
-	// see compare_exchange.go
+	// the Raft index of the last indexed compare-exchange change, which the batch commits to
+	// metaTree; see compare_exchange.go
 	storedExchangeIndex uint64
-	// indexedExchange is a number up to which all compare-exchange changes are indexed or
+	// indexedExchange is a Raft index up to which all compare-exchange changes are indexed or
 	// irrelevant. Unlike storedExchangeIndex, it is not stored, and it also advances if no value
 	// has changed.
 	indexedExchange uint64
@@ -57,8 +57,8 @@ func (x *Index) newBatch() *batch {
 	return &batch{x: x, timer: stepTimer{now: x.set.opts.Now, last: now}, stats: BatchStats{Started: now, Batches: 1}}
 }
 
-// run indexes and commits changes, and then writes pending output documents. more reports that
-// further output documents remain.
+// run indexes and commits changes, and then writes pending output documents. It reports whether
+// more output documents remain.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
 	if err := b.indexChanges(ctx); err != nil {
 		return false, err

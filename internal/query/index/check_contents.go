@@ -111,7 +111,7 @@ func checkLinks(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// decodeLink returns the distinct IDs in the value that the links tree has for an item.
+// decodeLink returns the distinct IDs in an item's value in the links tree.
 func decodeLink(id string, value []byte) (referenced []string, err error) {
 	r := decoder{src: value}
 	if isExtensionItem(id) {

@@ -21,31 +21,31 @@ import (
 // in one byte.
 //
 // There is no feed of changed values. When any value of the database has changed, a batch checks
-// each value that maps have read against the number of the last change that was indexed.
+// each value that maps have read against the Raft index of the last indexed change.
 
 // CompareExchangeSource gives access to the compare-exchange values that the cluster stores for the
-// database. Changes have increasing numbers. The number of a change is its Raft log index, which is
-// why names in this package call it an "exchange index".
+// database. Changes are ordered by their Raft log index, which names in this package call the
+// "exchange index".
 type CompareExchangeSource interface {
 	// View runs fn on a snapshot.
 	View(fn func(CompareExchangeSnapshot) error) error
-	// LastChange returns a number that is at least the number of the last change to any value. It
-	// is never lower than the number of any change in a snapshot.
+	// LastChange returns an upper bound on the Raft index of the last change to any value,
+	// including every change in a snapshot.
 	LastChange() uint64
 }
 
 // CompareExchangeSnapshot is a snapshot of the compare-exchange values.
 type CompareExchangeSnapshot interface {
-	// Index returns a change number such that the snapshot contains all changes up to it.
+	// Index returns a Raft index up to which the snapshot contains all changes.
 	Index() (uint64, error)
-	// Get returns the value for a case-insensitive key, and the number of its last change.
+	// Get returns the value for a case-insensitive key, and the Raft index of its last change.
 	Get(key string) (object jsondoc.Doc, index uint64, found bool, err error)
 }
 
 // exchangePrefix distinguishes references to compare-exchange keys from references to documents.
 const exchangePrefix = "\x01"
 
-// exchangeKey is the key in metaTree of the number of the last indexed compare-exchange change,
+// exchangeKey is the metaTree key for the Raft index of the last indexed compare-exchange change,
 // which is stored in 8 bytes.
 var exchangeKey = []byte("exchange")
 
@@ -89,8 +89,8 @@ func (b *batch) withCompareExchange(fn func() error) error {
 
 // findChangedCompareExchange finds the items whose maps read a compare-exchange value that has
 // changed, and schedules them to be mapped again. A value has changed if it was created, deleted or
-// written since the last indexed change. If the snapshot's change number is lower than the indexed
-// one, the numbers cannot be compared, and every value counts as changed.
+// written since the last indexed change. If the snapshot's Raft index is lower than the stored one,
+// the two cannot be compared, and every value counts as changed.
 func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadTx) error {
 	b.storedExchangeIndex = b.x.storedExchangeIndex
 	snapshot := b.x.mapCtx.exchange
@@ -154,8 +154,8 @@ func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	return object.Root(), true, nil
 }
 
-// getExchangeIndex returns the number of the last indexed compare-exchange change, or 0 if there is
-// none.
+// getExchangeIndex returns the Raft index of the last indexed compare-exchange change, or 0 if
+// there is none.
 func getExchangeIndex(tx storage.Tx) (uint64, error) {
 	value, err := getMeta(tx, exchangeKey)
 	if err != nil || value == nil {
@@ -167,7 +167,7 @@ func getExchangeIndex(tx storage.Tx) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// putExchangeIndex stores n as the number of the last indexed compare-exchange change.
+// putExchangeIndex stores n as the Raft index of the last indexed compare-exchange change.
 func putExchangeIndex(tx *storage.WriteTx, n uint64) error {
 	return putMeta(tx, exchangeKey, binary.BigEndian.AppendUint64(nil, n))
 }

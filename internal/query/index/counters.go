@@ -16,8 +16,8 @@ import (
 // that differ, and removes the entries of counters that no longer exist. A batch reads one
 // snapshot, so it does this at most once per document.
 //
-// The parameter document is a lowercase ID. Followed by a zero byte, it is the common prefix of the
-// item keys of the document's counters; see extensionItemsTree.
+// The document ID must be lowercase. The item keys of the document's counters all start with that
+// ID and a zero byte; see extensionItemsTree.
 func (b *batch) mapDocumentCounters(ctx context.Context, document string) error {
 	if b.extensions.fullyMapped[document] {
 		return nil

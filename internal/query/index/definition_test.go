@@ -16,7 +16,6 @@ func mustParseDefinition(t *testing.T, text string) *Definition {
 	return d
 }
 
-// The last case checks that a name which merely starts with "from" is not taken for the C# keyword.
 func TestDefinition_DetectsTypeAndSource(t *testing.T) {
 	check := func(text string, wantType Type, wantSource SourceType) {
 		t.Helper()
@@ -34,6 +33,7 @@ func TestDefinition_DetectsTypeAndSource(t *testing.T) {
 	check("timeSeries.map('Users', 'Hr', s => s.Entries)", TypeJavaScriptMap, SourceTimeSeries)
 	check("counters.map('Users', c => ({ v: c.Value }))", TypeJavaScriptMap, SourceCounters)
 	check("counters.Users.Likes.Select(c => new { c.Value })", TypeMap, SourceCounters)
+	// A name that merely starts with "from" is not the C# keyword.
 	check("fromage(1)", TypeJavaScriptMap, SourceDocuments)
 }
 

@@ -128,13 +128,13 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 	}))
 }
 
-// The entry of o/1 has 3 MiB, which exceeds dryRunBytesMax, so o/2 is not mapped. The line "1
-// Bytes" means that one document was mapped and that the run ended with EndBytes.
+// The entry of o/1 takes 3 MiB, which exceeds dryRunBytesMax, so o/2 is not mapped.
 func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
 	lines := db.dryRunLines(parseDefinition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
 		index.Sample{IDs: []string{"o/1", "o/2"}})
+	// "1 Bytes" means that one document was mapped and the run ended with EndBytes.
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
 		t.Errorf("got %d lines starting with %s, want 2 lines starting with 1 Bytes", len(lines), lines[0])
 	}

@@ -16,7 +16,7 @@ import (
 
 // The maps of an index on counters or time series run on extension items: one counter, or one
 // segment of a series. Each item has its own entries, so a change to one item does not remap the
-// others. extensionItemsTree records which items the index has:
+// others. extensionItemsTree records which items are indexed:
 //
 //	item key → for a counter, the value that was mapped; for a segment, nothing
 //
@@ -84,9 +84,9 @@ func extensionItemID(itemKey string) string {
 	return document + "\x00" + hex.EncodeToString(hash[:16])
 }
 
-// forEachIndexedItem yields the key and value of each item that the index had before this batch and
-// whose key starts with prefix, skipping the keys before startKey. It yields nothing if this batch
-// has already removed all items of the document.
+// forEachIndexedItem yields the key and value of each previously indexed item with the given key
+// prefix, from startKey on. It yields nothing if this batch has already removed all items of the
+// document.
 func (b *batch) forEachIndexedItem(prefix, startKey string, yield func(itemKey string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {

@@ -6,8 +6,8 @@ import (
 )
 
 // Find returns the auto-index that serves a query with the requirements req. If there is none,
-// missing is the definition to create. It includes the fields of the existing auto-indexes that it
-// will replace.
+// Find returns the definition to create, which includes the fields of the existing auto-indexes
+// that it will replace.
 //
 // An index that has not finished its initial build is returned only if no other index qualifies. A
 // caller that needs non-stale results waits for it.

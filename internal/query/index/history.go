@@ -109,8 +109,8 @@ func (b *BatchStats) merge(next *BatchStats) bool {
 	return true
 }
 
-// Batches appends to dst at most limit records with sequence numbers greater than after, oldest
-// first. Sequence numbers restart at 1 each time the index is opened. lost is the number of
+// Batches appends to dst at most limit records with sequence numbers above the given one, oldest
+// first. Sequence numbers restart at 1 each time the index is opened. It also returns the number of
 // requested records that were already evicted.
 //
 // Batches first seals the record that batches are being merged into, so that the caller sees the

@@ -42,7 +42,7 @@ type Index struct {
 	progress      *progress // written with mu held, so other goroutines may read it under mu
 	hasReferences bool      // the maps have loaded other documents
 	outputCleaned bool      // no output documents of previous indexes remain; see removeLeftoverOutput
-	// number of the last indexed compare-exchange change, as committed to metaTree
+	// Raft index of the last indexed compare-exchange change, as committed to metaTree
 	storedExchangeIndex uint64
 	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
 	backoff             time.Duration // the latest wait after a temporary error; 0 after a successful batch
@@ -69,7 +69,7 @@ type Index struct {
 type indexStatus struct {
 	// indexedEtag is an etag up to which all document changes are visible to readers.
 	indexedEtag int64
-	// indexedExchange is the corresponding change number for compare-exchange values.
+	// indexedExchange is the corresponding Raft index for compare-exchange values.
 	indexedExchange uint64
 	built           bool // the index has caught up at least once
 	builtAt         time.Time
@@ -173,8 +173,8 @@ func (x *Index) waitForWork(ctx context.Context) bool {
 	}
 }
 
-// runBatch runs one batch, unless the index is paused, disabled or has failed. more reports that
-// further work is already waiting.
+// runBatch runs one batch, unless the index is paused, disabled or has failed. It reports whether
+// more work is already waiting.
 func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	x.batchMu.Lock()
 	defer x.batchMu.Unlock()

@@ -10,10 +10,9 @@ const (
 	// a frequent term is written once for thousands of documents.
 	batchBytesMax = 16 << 20
 	// chunkDocuments is the number of documents in a chunk. The entries of one chunk are written
-	// while the next chunk is mapped (pipeline.go). The number equals the number of entries that
-	// one block of a posting list covers (inverted/block.go), so that few blocks are written twice.
-	// If the size limit of a batch is small, a chunk has only one document for every
-	// chunkBytesPerDocument bytes of that limit.
+	// while the next chunk is mapped (pipeline.go). A chunk matches the span of one posting list
+	// block (inverted/block.go), so that few blocks are written twice. If the size limit of a batch
+	// is small, a chunk has only one document for every chunkBytesPerDocument bytes of that limit.
 	chunkDocuments        = 8192
 	chunkBytesPerDocument = 256
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which

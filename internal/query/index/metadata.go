@@ -21,8 +21,8 @@ var (
 	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
 	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
 	progressKey  = []byte("progress")   // see progress.go
-	// outputCleanedKey is present once removeLeftoverOutput has deleted the documents that previous
-	// indexes left in this index's output collections and that this index does not produce.
+	// outputCleanedKey is present once removeLeftoverOutput has deleted all obsolete output
+	// documents of previous indexes.
 	outputCleanedKey = []byte("tidy")
 )
 

@@ -32,7 +32,7 @@ func checkName(name string) string {
 	}
 	for _, r := range name {
 		if !unicode.IsPrint(r) {
-			return fmt.Sprintf("its name has the unprintable character %U", r)
+			return fmt.Sprintf("its name must not contain the unprintable character %U", r)
 		}
 	}
 	return ""

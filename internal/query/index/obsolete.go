@@ -7,7 +7,7 @@ import (
 // Obsolete returns the auto-indexes that are no longer needed: another index has served all of
 // their queries for a while, or they have not been queried for a long time although other indexes
 // have. Their definitions are in the database record, so the caller must propose their removal to
-// the cluster. The caller should call Obsolete again after the duration next, or earlier if
+// the cluster. The caller should call Obsolete again after the returned duration, or earlier if
 // BuiltSignal fires.
 func (s *Set) Obsolete() (names []string, next time.Duration) {
 	next = idleAfter

@@ -33,8 +33,7 @@ func (s *Set) storageOptions(dir string) storage.Options {
 	}
 }
 
-// errMismatch reports that a directory holds an index that does not match the documents of this
-// database.
+// errMismatch reports that the index in a directory does not match the documents of this database.
 var errMismatch = errors.New("the index was built from different documents")
 
 // openIndex opens the index in dir with the spec sp, and starts its loop. The caller passes a zero
@@ -134,8 +133,8 @@ func (x *Index) loadOrInit(sp spec) error {
 }
 
 // loadState loads the state that the index had when it was closed. Documents may have been lost
-// since, if an operator had the server open the database although its journal was damaged. The
-// index is then ahead of the documents, which checkConsistency detects.
+// since, if an operator forced the database open despite a damaged journal. The index is then ahead
+// of the documents, which checkConsistency detects.
 func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
 	createdAt, err := getMeta(tx, createdAtKey)
 	if err != nil || len(createdAt) != 8 {

@@ -21,7 +21,7 @@ import (
 // no document; at worst some are written twice, which has no effect.
 //
 // A replacement index starts to write its output only after it has replaced its predecessor. It
-// then deletes the documents that the predecessor wrote and that it does not produce itself.
+// then deletes any of the predecessor's documents that it does not produce itself.
 
 // OutputWriter stores the output documents of map-reduce indexes.
 type OutputWriter interface {
@@ -35,8 +35,8 @@ type OutputDocument struct {
 	Data jsondoc.Doc // nil means that the document is deleted
 	// Collection is the collection that the index writes this document to. It matters only for a
 	// delete that finds a document written by a user rather than by an index: such a document is
-	// deleted only if it is in Collection. An empty Collection thus protects all documents of
-	// users.
+	// deleted only if it is in Collection. An empty Collection thus protects all user-written
+	// documents.
 	Collection string
 	Err        error
 }
@@ -106,7 +106,7 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 }
 
 // writePendingOutput writes one batch of pending output documents or, if none are pending, calls
-// removeLeftoverOutput. more reports that further work may remain.
+// removeLeftoverOutput. It reports whether more work may remain.
 func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 	if x.program.output == "" || x.isReplacement.Load() {
 		return false, nil
@@ -179,8 +179,8 @@ func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (
 	return finishOutputDocument(text[:len(text)-1], x.program.output)
 }
 
-// removeLeftoverOutput deletes one batch of the documents that previous indexes left in this
-// index's output collections and that this index does not produce. Once it finds none, it records
+// removeLeftoverOutput deletes one batch of leftovers from the output collections: documents
+// written by previous indexes but not produced by this one. Once it finds none, it records
 // outputCleanedKey and does nothing from then on.
 func (x *Index) removeLeftoverOutput(ctx context.Context) (more bool, err error) {
 	if x.outputCleaned || !x.Built() {

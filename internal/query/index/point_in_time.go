@@ -28,11 +28,11 @@ func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, erro
 	return x, s.openEnvironment(x, sp, o)
 }
 
-// OpenSnapshotAt is like OpenSnapshot for a point in time: the result has exactly the entries that
-// the definition produces from the documents in documentsTx, a snapshot of the database. Usually
-// these are the current entries of the index. If the index's sources have changed since that
-// snapshot, or the index does not catch up in time, the documents are indexed again in memory. If
-// that exceeds its time or size limit, the error is a *PointInTimeError. Compare-exchange values
+// OpenSnapshotAt is like OpenSnapshot for a point in time: the result contains exactly the entries
+// that the definition produces from the documents in documentsTx, a snapshot of the database.
+// Usually these are the current entries of the index. If the index's sources have changed since
+// that snapshot, or the index does not catch up in time, the documents are indexed again in memory.
+// If that exceeds its time or size limit, the error is a *PointInTimeError. Compare-exchange values
 // are always the current ones.
 func (x *Index) OpenSnapshotAt(ctx context.Context, documentsTx *storage.ReadTx) (*Snapshot, error) {
 	lastEtag, err := x.set.store.LastEtag(documentsTx)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// progress records how far an index has come. It is committed together with the entries, so it is
-// accurate for every state of the environment. A published progress is never modified, only
+// progress records how far indexing has advanced. It is committed together with the entries, so it
+// is accurate for every state of the environment. A published progress is never modified, only
 // replaced.
 type progress struct {
 	maps, groups  attemptCounts // documents mapped and groups reduced since the index was created
@@ -136,7 +136,7 @@ func (d *decoder) text() string {
 
 // ensureCursor returns a pointer to the cursor of a collection, adding the cursor if necessary. A
 // collection can have two cursors, one as a source of the maps and one for the documents that they
-// load; referenced selects the second.
+// load; the boolean argument selects the second.
 func (p *progress) ensureCursor(collection string, referenced bool) *cursor {
 	for i := range p.cursors {
 		if c := &p.cursors[i]; c.collection == collection && c.referenced == referenced {
@@ -147,7 +147,8 @@ func (p *progress) ensureCursor(collection string, referenced bool) *cursor {
 	return &p.cursors[len(p.cursors)-1]
 }
 
-// follows reports whether there is a cursor for the collection. referenced is as for ensureCursor.
+// follows reports whether there is a cursor for the collection. The arguments are as for
+// ensureCursor.
 func (p *progress) follows(collection string, referenced bool) bool {
 	for _, c := range p.cursors {
 		if c.collection == collection && c.referenced == referenced {

@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// ApplyDefinitions reconciles the open indexes with the definitions in the database record. static
-// and automatic are JSON objects that map names to definitions. An index whose definition has
-// changed continues to serve queries until its replacement has caught up.
+// ApplyDefinitions reconciles the open indexes with the definitions in the database record. Both
+// arguments are JSON objects that map names to definitions. An index whose definition has changed
+// continues to serve queries until its replacement has caught up.
 //
 // The error lists the definitions that could not be parsed. All others are applied.
 func (s *Set) ApplyDefinitions(static, automatic []byte) error {

@@ -109,13 +109,13 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 	return nil
 }
 
-// appendString appends text with its length before it, as decoder.text reads it.
+// appendString appends text with a length prefix, as decoder.text reads it.
 func appendString(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
 // referrerKey returns a key of the referrers tree. The value of such a key is empty, or one byte if
-// referenced is a compare-exchange value that did not exist.
+// it refers to a compare-exchange value that did not exist.
 func referrerKey(referenced, referrer string) []byte {
 	return append(append(append(make([]byte, 0, len(referenced)+1+len(referrer)), referenced...), 0), referrer...)
 }
@@ -173,10 +173,9 @@ func (b *batch) scheduleReferrers(id string) error {
 	return err
 }
 
-// setRemap records how far the remapping of target has come. target is the lowercase ID of a
-// changed document, the key of a changed compare-exchange value after exchangePrefix, or the key
-// prefix of a series. position is the last referrer or segment that has been mapped, "" if none
-// has, or remapDone.
+// setRemap records the progress of a remap. The target is the lowercase ID of a changed document,
+// the key of a changed compare-exchange value after exchangePrefix, or the key prefix of a series.
+// position is the last referrer or segment that has been mapped, "" if none has, or remapDone.
 func (b *batch) setRemap(target, position string) {
 	if b.remap == nil {
 		b.remap = map[string]string{}

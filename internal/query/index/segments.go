@@ -12,8 +12,8 @@ import (
 )
 
 // series is a time series whose segments are being mapped. The maps see a segment as a
-// timeseries.Piece: the time range of the series that the segment is responsible for. keyPrefix,
-// which parameters call seriesKey, is the common prefix of the item keys of its segments; see
+// timeseries.Piece: the time range of the series that the segment is responsible for. keyPrefix
+// (seriesKey in parameter lists) is the common prefix of the item keys of its segments; see
 // makeItemKey.
 type series struct {
 	document  docstore.Document

@@ -94,8 +94,8 @@ func (sn *Snapshot) Inspector() *reduce.Inspector {
 // Close releases the snapshot and invalidates everything that was read from it.
 func (sn *Snapshot) Close() { sn.tx.Close() }
 
-// IsStale reports whether documentsTx, a snapshot of the database, has changes that the index has
-// not processed. documentsTx must have been opened after the index snapshot.
+// IsStale reports whether documentsTx, a snapshot of the database, contains changes that the index
+// has not processed. documentsTx must have been opened after the index snapshot.
 func (sn *Snapshot) IsStale(documentsTx storage.Tx) (bool, error) {
 	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
@@ -143,7 +143,7 @@ func (x *Index) Wait(ctx context.Context) error {
 	return x.waitFor(ctx, last, x.currentExchangeIndex())
 }
 
-// currentExchangeIndex returns the number of the last compare-exchange change, or 0 if the maps
+// currentExchangeIndex returns the Raft index of the last compare-exchange change, or 0 if the maps
 // read no such values.
 func (x *Index) currentExchangeIndex() uint64 {
 	if !x.program.readsCompareExchange {
@@ -153,7 +153,7 @@ func (x *Index) currentExchangeIndex() uint64 {
 }
 
 // waitFor blocks until the index has processed the writes up to etag and the compare-exchange
-// changes up to the number exchangeIndex.
+// changes up to exchangeIndex.
 func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
 	x.wake() // Writes to other collections do not wake the loop, so wake it here to advance indexedEtag past them.
 	for {

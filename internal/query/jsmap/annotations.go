@@ -48,7 +48,7 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	}
 	if boost, ok := v.Field("$boost"); ok {
 		if a.boost, ok = boost.Float64(); !ok {
-			return errors.New("the boost factor is not a number")
+			return errors.New("the boost factor must be a number")
 		}
 	}
 	options, ok := v.Field("$options")

@@ -7,10 +7,10 @@
 // extracted from the map's text (static_analysis.go). The text is then rewritten to accept the
 // lenient syntax that definitions written for RavenDB rely on (rewrite.go).
 //
-// The text becomes one program of package script (program.go), together with the functions that
-// only definitions have (library.js) and with the definition's additional sources, which are named
-// scripts with helper functions. A script.Engine, "the engine" for short, runs the program, which
-// reads documents without copying them. Its return value is converted to index entries (map.go,
+// The text becomes one program of package script (program.go), together with the index-specific
+// functions (library.js) and with the definition's additional sources, which are named scripts with
+// helper functions. A script.Engine, "the engine" for short, runs the program, which reads
+// documents without copying them. Its return value is converted to index entries (map.go,
 // annotations.go).
 //
 // Most definitions only select fields, and run on a native fast path, in Go, without the engine

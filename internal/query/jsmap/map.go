@@ -31,7 +31,7 @@ var _ entry.Map = (*Map)(nil)
 
 // Compile returns the maps in text, in order. sources holds the additional sources that they can
 // call, by name. Each map is a program of its own, which runs the whole text and then picks its
-// function from $maps, the list that the function map of library.js fills.
+// function from $maps, the list filled by map() in library.js.
 //
 // An invalid text gives a *CompileError, and a text that is too long gives a *script.LimitError.
 func Compile(engine *script.Engine, sources map[string]string, text string, o Options) ([]entry.Map, error) {

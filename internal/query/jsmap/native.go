@@ -170,7 +170,7 @@ func (p *nativeParser) parseObject(param, documentParam string) []nativeField {
 
 // parseField parses one property of an object literal, whose value must be a path or a constant. It
 // fails for names with a special meaning: "_" for dynamic fields, "__proto__", and names that start
-// with $, as those of annotations do.
+// with $, which mark annotations.
 func (p *nativeParser) parseField(param, documentParam string) nativeField {
 	t := p.next()
 	f := nativeField{name: t.Text}

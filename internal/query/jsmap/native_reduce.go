@@ -19,8 +19,7 @@ import (
 //		Count: g.values.reduce((a, v) => a + v.Count, 0),
 //	}))
 type nativeReduce struct {
-	// where each row has the values of its key; a single element without a name if the key is not
-	// an object
+	// the paths of a row's key values; a single unnamed element if the key is not an object
 	keys   []nativeField
 	fields []reducedField
 }

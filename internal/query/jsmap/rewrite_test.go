@@ -41,9 +41,9 @@ func TestRewrite_InsertsOptionalChainsAndCommas(t *testing.T) {
 	wantRewritten("({\n a: `${b}-${c}`\n d: {}\n e: 1\n})", "({\n a: `${b}-${c}`,\n d: {},\n e: 1\n})")
 }
 
-// FuzzMend checks that rewriting never breaks a valid text, never shortens it, and preserves its
+// FuzzRewrite checks that rewriting never breaks a valid text, never shortens it, and preserves its
 // lines.
-func FuzzMend(f *testing.F) {
+func FuzzRewrite(f *testing.F) {
 	names, _ := filepath.Glob("testdata/*.txt")
 	for _, name := range names {
 		for _, c := range entrytest.Read(f, name) {

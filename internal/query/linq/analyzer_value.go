@@ -146,7 +146,7 @@ func (p *analyzerParser) evalArguments() []analyzerValue {
 	return p.evalList(")")
 }
 
-// evalList evaluates comma-separated expressions up to the closing bracket given in end, which it
+// evalList evaluates comma-separated expressions up to the given closing bracket, which it
 // consumes.
 func (p *analyzerParser) evalList(end string) (list []analyzerValue) {
 	for p.err == nil && !p.accept(end) {
@@ -230,8 +230,8 @@ var luceneTokenizers = map[string]string{
 
 // luceneFilters maps Lucene classes to functions that build the equivalent filter, a terms.Step,
 // from the constructor's arguments. A nil step means that no filter is needed, because the
-// tokenizer already does that work. If the arguments are not supported, problem is the rest of an
-// error message that starts with the class name.
+// tokenizer already does that work. If the arguments are not supported, the function returns an
+// error text to be printed after the class name.
 var luceneFilters = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
 	"StandardFilter":        func([]analyzerValue) (*terms.Step, string) { return nil, "" },
 	"ClassicFilter":         func([]analyzerValue) (*terms.Step, string) { return nil, "" },

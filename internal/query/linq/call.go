@@ -171,7 +171,7 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 	for _, a := range c.positionalArgs(name, n.args) {
 		for len(signature) > 1 && (signature[0] == 'V' && isLambda(a) || signature[0] == 'F' && !isLambda(a)) &&
 			strings.ContainsAny(signature[1:], "vVfF") {
-			// The argument is of the other sort (value or lambda), so this optional parameter was
+			// The argument is of the other kind (value or lambda), so this optional parameter was
 			// omitted.
 			signature = signature[1:]
 		}

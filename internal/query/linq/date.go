@@ -151,7 +151,7 @@ func parseOffset(s string) (int32, bool) {
 	return n, true
 }
 
-// parseDigits parses a string of decimal digits. It returns -1 if s has other characters.
+// parseDigits parses a string of decimal digits. It returns -1 if s contains other characters.
 func parseDigits(s string) int {
 	n := 0
 	for i := range len(s) {

@@ -14,9 +14,9 @@
 // callable methods are listed in tables in list.go, set_ops.go, collection.go, text.go,
 // date_method.go and field.go, and the functions in function.go, static.go and math.go. The type
 // builtin (call.go) explains how to read these tables. In the comments of their implementations,
-// "the receiver" and "the argument" are those of the C# call, such as x and y in x.Take(y), not
-// those of the Go function. number.go, date.go and span.go describe numbers, dates and time spans.
-// The last two are counted in ticks of 100 nanoseconds.
+// "the receiver" and "the argument" refer to the C# call, such as x and y in x.Take(y), not to the
+// Go function. number.go, date.go and span.go describe numbers, dates and time spans. The last two
+// are counted in ticks of 100 nanoseconds.
 //
 // There is no .NET runtime. Anything that would need one fails to compile, as does any unknown
 // name, so a definition that is accepted can run.

@@ -159,8 +159,7 @@ func (v value) isDynamicField() bool {
 
 // addDynamicFields appends the fields from CreateField to entryFields, the fields of the entry that
 // is being built. v is one such field, or a list of them. Values with the same name are merged into
-// one field. The parameter declared holds the fields that are written out in the map's final
-// "select new { … }".
+// one field. The declared fields are the ones listed in the map's final "select new { … }".
 func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return entryFields

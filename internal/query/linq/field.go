@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// indexingMethods are the methods that control how a value is indexed, or that only index
-// definitions have.
+// indexingMethods are the methods that control how a value is indexed, or that exist only in index
+// definitions.
 var indexingMethods = map[string]builtin{
 	"Boost":              {"v", boost},
 	"Value":              {"v", func(c call) value { return lookupField(c.this(), c.textArg(1)) }},

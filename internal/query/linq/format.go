@@ -116,7 +116,7 @@ func formatZone(v value, c byte, n int) string {
 }
 
 // formatComponent formats the component for the pattern letter c, repeated n times. If c is not a
-// pattern letter, it returns the parameter literal, which holds those n characters.
+// pattern letter, it returns the given literal text, which is those n characters.
 func formatComponent(t time.Time, c byte, n int, literal string) string {
 	switch c {
 	case 'y':

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// functions are the global functions, which only index definitions have.
+// functions are the global functions, which exist only in index definitions.
 var functions = map[string]builtin{
 	"LoadDocument":             {"vV", func(c call) value { return c.load(c.mapCtx.Load) }},
 	"LoadCompareExchangeValue": {"v", loadCompareExchangeValue},

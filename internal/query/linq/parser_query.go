@@ -171,8 +171,8 @@ func (p *parser) switchExpr(value node) node {
 
 // patterns parses the pattern of one switch arm or of the operator "is", such as "1 or 2", "> 3" or
 // the wildcard _. It returns one arm for each alternative, without a result. An alternative may
-// start with a relational operator (those at additiveLevel - 1 in precedenceLevels), and otherwise
-// tests for equality.
+// start with a relational operator (precedenceLevels[additiveLevel-1]), and otherwise tests for
+// equality.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {

@@ -147,7 +147,7 @@ type planner struct {
 	first *pipeline
 	last  *pipeline // the pipeline to which stages are added
 	// base is an index in compiler.scope. A select or group clause drops the names from this index
-	// on. The earlier names, such as those of an enclosing query, stay visible.
+	// on. The earlier names, such as an enclosing query's variables, stay visible.
 	base int
 	sort *barrier // the most recent sort barrier
 }

@@ -81,7 +81,8 @@ func (c call) joinTable() map[string][]value {
 }
 
 // joinLists implements Join. The first lambda computes the keys of the receiver's items, and the
-// second those of the argument's items. The third is called for each pair of items with equal keys.
+// second the keys of the argument's items. The third is called for each pair of items with equal
+// keys.
 func joinLists(c call) value {
 	all, byKey := []value{}, c.joinTable()
 	for _, v := range c.items() {

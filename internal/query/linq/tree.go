@@ -114,8 +114,8 @@ type (
 	}
 )
 
-// clauseKind is the kind of a query clause. In the comments of its constants, name, value and key
-// are the fields of the struct clause.
+// clauseKind is the kind of a query clause. In the comments of its constants, "name", "value" and
+// "key" refer to the fields of type clause.
 type clauseKind uint8
 
 const (

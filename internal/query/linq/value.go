@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// kind is the dynamic type of a value. The comments below say which fields of the struct value hold
-// the data for each kind. A tick is 100 nanoseconds, as in .NET.
+// kind is the dynamic type of a value. The comments below say which fields of type value hold the
+// data for each kind. A tick is 100 nanoseconds, as in .NET.
 type kind uint8
 
 const (

@@ -38,8 +38,8 @@ func (e *ArgumentError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ArgumentError) Error() string { return e.Function + "(): " + e.Reason }
 
-// Call dispatches the functions that patches have in addition to those of JavaScript and of package
-// script.
+// Call dispatches the patch-specific functions, which neither JavaScript nor package script
+// provides.
 //
 // Where a script passes a document to identify it, as in getMetadata(this), package script replaces
 // the document by its ID. Such an argument therefore arrives here as a string.
@@ -70,9 +70,9 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
-// observe calls read, which reads a document extension, such as a counter, and returns JSON. It
+// observe calls a function that reads a document extension, such as a counter, and returns JSON. It
 // returns that JSON as a script value, and also records it in the plan. The plan stays valid only
-// while read returns the same bytes.
+// while the function returns the same bytes.
 func (h *host) observe(read func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
 	text, err := read(h.tx, h.store)
 	if err != nil {

@@ -281,8 +281,8 @@ func (p *Plan) finish(status Status, existed bool) {
 func (p *Plan) SizeBytes() int { return p.sizeBytes }
 
 // Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
-// written, the change vector and the modification time are those of the original document, both in
-// the fields of the Outcome and in the metadata of Outcome.Modified.
+// written, the change vector and the modification time come from the original document, both in the
+// fields of the Outcome and in the metadata of Outcome.Modified.
 func (p *Plan) Outcome() Outcome {
 	out := p.outcome
 	if w := p.lastTargetWrite(); w != nil && w.Data != nil && p.request.Show.Modified {

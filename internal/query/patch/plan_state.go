@@ -21,8 +21,8 @@ type PlanState struct {
 	Background bool
 
 	generatedIDs int // number of IDs that PlanScript has generated
-	// pending holds the documents that the command writes before the patch that is being planned,
-	// by folded ID (see foldID). The value is nil for a delete.
+	// pending holds the documents written by the command before the current patch, by folded ID
+	// (see foldID). The value is nil for a delete.
 	pending map[string]jsondoc.Doc
 }
 

@@ -24,8 +24,8 @@ func (m Model) IDs() []string {
 	return ids
 }
 
-// valuesAt returns all values that the documents have at path, so that queries can search for
-// values that exist.
+// valuesAt returns all values at path in the documents, so that queries can search for values that
+// exist.
 func (m Model) valuesAt(path string) []jsondoc.Value {
 	var values []jsondoc.Value
 	for _, id := range m.IDs() {

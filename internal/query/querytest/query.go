@@ -178,7 +178,7 @@ func (g *queryGenerator) rarePredicate(path string) string {
 	return "intersect(" + g.compare(path) + ", " + g.exists(path) + ")"
 }
 
-// value generates a value to compare the field with, usually one that a document has in that field.
+// value generates a value to compare the field with, usually taken from that field of a document.
 // ordered means that it is for <, <=, > or >=.
 func (g *queryGenerator) value(path string, ordered bool) string {
 	var v string
@@ -197,7 +197,7 @@ func (g *queryGenerator) value(path string, ordered bool) string {
 	return g.literalOrParam(v)
 }
 
-// text returns a string that a document has in the field, or one of a few fixed strings.
+// text returns a string from that field of a document, or one of a few fixed strings.
 func (g *queryGenerator) text(path string) string {
 	candidates := []string{"a", "Ab c", "2024-03"}
 	for _, v := range g.model.valuesAt(strings.TrimPrefix(path, "t.")) {

@@ -225,7 +225,7 @@ func (l *lexer) punctuation(t *token, c byte) {
 	l.skip(n)
 }
 
-// compareOperator returns the operator that begins with the bytes c and next, and its length. The
+// compareOperator returns the operator that begins with the two given bytes, and its length. The
 // length is 0 if they begin no operator.
 func compareOperator(c, next byte) (CompareOp, int) {
 	switch {
@@ -256,8 +256,8 @@ func isIdentStart(c byte) bool {
 
 func isIdentByte(c byte) bool { return isIdentStart(c) || isDigit(c) || c == '-' }
 
-// unexpectedCharHint returns a hint for the unexpected character c, followed by next: the RQL
-// equivalent of what the user probably meant.
+// unexpectedCharHint returns a hint for the unexpected character c, given the byte after it: the
+// RQL equivalent of what the user probably meant.
 func unexpectedCharHint(c, next byte) string {
 	switch c {
 	case '&':

@@ -24,7 +24,7 @@ const (
 	tokenNonRQL // not an RQL token; produced only where JavaScript is allowed
 )
 
-// token is a lexical token, which spans the offsets from pos.Off up to end.
+// token is a lexical token, which spans the offsets from token.pos.Off up to token.end.
 type token struct {
 	pos  Pos
 	end  int

@@ -156,8 +156,8 @@ type IncludePath struct {
 	Path *Path
 }
 
-// IncludeCounters includes counters of each result or, if Source is not nil, of the document whose
-// ID the result has at that path. If Names is empty, it includes all counters.
+// IncludeCounters includes counters of each result or, if Source is not nil, of the document
+// referenced at that path. If Names is empty, it includes all counters.
 type IncludeCounters struct {
 	Pos
 	Source *Path
@@ -165,7 +165,7 @@ type IncludeCounters struct {
 }
 
 // IncludeTimeSeries includes a range of a time series of each result or, if Source is not nil, of
-// the document whose ID the result has at that path.
+// the document referenced at that path.
 type IncludeTimeSeries struct {
 	Pos
 	Source *Path

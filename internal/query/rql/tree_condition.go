@@ -152,7 +152,7 @@ type Fuzzy struct {
 	Factor Value
 }
 
-// Proximity is proximity(search(field, terms), distance). It matches if one string has all the
+// Proximity is proximity(search(field, terms), distance). It matches if one string contains all the
 // terms, with at most Distance other words between them.
 type Proximity struct {
 	Pos

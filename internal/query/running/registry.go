@@ -42,7 +42,7 @@ type Registry struct {
 type Query struct {
 	registry *Registry
 	cancel   context.CancelCauseFunc
-	unblock  func() // interrupts waits that canceling the context does not end; may be nil
+	unblock  func() // interrupts waits that ignore the context; may be nil
 
 	status    Status
 	listIndex int // index in registry.list
@@ -52,9 +52,9 @@ type Query struct {
 // Begin registers a query until End is called. The query must use the returned context, which Kill
 // cancels.
 //
-// unblock interrupts the waits of the query that canceling the context does not end, and may be
-// nil. Kill calls it after canceling, with the registry's lock held. It must return immediately and
-// must not call into this package.
+// unblock interrupts any of the query's waits that ignore the context, and may be nil. Kill calls
+// it after canceling, with the registry's lock held. It must return immediately and must not call
+// into this package.
 func (r *Registry) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	q := &Query{registry: r, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}

@@ -27,8 +27,8 @@ const (
 	UnknownField      = "UnknownField"
 )
 
-// NewHint returns a hint whose Message is the sentence message, followed by "Did you mean …?" if
-// suggestion is not empty.
+// NewHint returns a hint with the given message, followed by "Did you mean …?" if suggestion is not
+// empty.
 func NewHint(kind, name, suggestion, message string) Hint {
 	if suggestion != "" {
 		message += fmt.Sprintf(" Did you mean %q?", suggestion)
@@ -50,8 +50,7 @@ type Mention struct {
 
 // QueryFields provides the fields that a query refers to.
 type QueryFields interface {
-	// NamesHash returns a hash that is equal for queries that refer to the same collection and
-	// fields.
+	// NamesHash returns the same hash for all queries on the same collection and fields.
 	NamesHash() uint64
 	// Mentions returns the fields.
 	Mentions() []Mention
@@ -114,8 +113,8 @@ func (p *Presence) computeHints(
 }
 
 // collectionHints returns the hint for a query on c, which has no documents. The hint suggests a
-// collection with a similar name that has documents, if there is one. There is no hint for a query
-// on all documents, nor for a name longer than pathBytesMax.
+// non-empty collection with a similar name, if there is one. There is no hint for a query on all
+// documents, nor for a name longer than pathBytesMax.
 func collectionHints(c Collection) ([]Hint, error) {
 	if c.Name == "" || len(c.Name) > pathBytesMax {
 		return nil, nil

@@ -102,9 +102,9 @@ func (p *Presence) withCollection(source Source, fn func(Collection) error) erro
 //
 // The latest snapshot is opened after the lock is taken, so it is never older than the snapshots
 // whose results the fieldState records. If source.Snapshot has a different version of the
-// collection than the latest snapshot, fn gets a temporary copy of only those parts of the
-// fieldState that are also valid for older snapshots. In particular, absentUpTo is not valid for
-// them: a document that had the field may have been rewritten or deleted since.
+// collection than the latest snapshot, fn gets a temporary copy of only the parts of the fieldState
+// that also hold for older snapshots. In particular, absentUpTo is not valid for them: a document
+// that had the field may have been rewritten or deleted since.
 func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
 	field := p.getOrCreateFieldState(fieldKey{source.Collection, path})
 	select {

@@ -73,8 +73,8 @@ func firstDocument(docs iter.Seq2[docstore.Document, error]) (docstore.Document,
 	return docstore.Document{}, nil
 }
 
-// sample yields size distinct documents out of total, or all of them if total does not exceed size.
-// The sample is deterministic for a given set of documents.
+// sample yields the requested number of distinct documents, or all documents if there are not that
+// many. The sample is deterministic for a given set of documents.
 //
 // Documents are looked up by etag, but etags are unevenly distributed: after an import and a year
 // of single updates, nearly all documents are in a tiny part of the range. So sample first divides

@@ -49,8 +49,8 @@ func BenchmarkRun(b *testing.B) {
 	bench("loop=4000", `for (let i = 0; i < 4000; i++) {}`, script.PatchBody)
 }
 
-// BenchmarkCompile compiles a different source in each iteration, so that the cache of programs
-// never has it.
+// BenchmarkCompile compiles a different source in each iteration, so that it always misses the
+// program cache.
 func BenchmarkCompile(b *testing.B) {
 	e := newEngine(b, 1)
 	i := 0

@@ -219,7 +219,7 @@ func (rn *run) callHost(name string, args []Value) (v Value, err error) {
 	return v, err
 }
 
-// capturePanic runs call, which calls the host. If call panics, capturePanic records the value
+// capturePanic runs a function that calls the host. If it panics, capturePanic records the value
 // before it panics again, so that runtime.execute can distinguish a panic of the host from a
 // failure of the engine, and pass the former on to the caller of Run.
 func (rn *run) capturePanic(call func() error) error {

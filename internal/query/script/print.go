@@ -55,8 +55,8 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
 		// A float that was read from a document may carry its position in run.numbers; see
-		// jsFloatWithSource. A position out of range comes from a number that a function kept from
-		// an earlier run.
+		// jsFloatWithSource. A position out of range belongs to a number retained from an earlier
+		// run.
 		if n := int(sourceOf(v)); n != 0 && n <= len(p.rn.numbers) {
 			if source := p.rn.numbers[n-1]; equalsNumber(source, f) {
 				p.out = source.AppendJSON(p.out)

@@ -45,8 +45,8 @@ type runtime struct {
 	emitBuf        []byte       // reusable buffer for the text passed to an Emitter
 	lazyObjectsBuf []lazyObject // backing array of run.objects, reused by the next run
 	// objectBase is the number of lazy objects in all earlier runs. Numbering continues across
-	// runs, so that an object that the function of a Factory kept from an earlier run is recognized
-	// as stale: its document is gone, and it no longer serves that document's fields.
+	// runs, so an object that a Factory function kept from an earlier run is recognized as stale:
+	// its document is gone, and it no longer serves that document's fields.
 	objectBase uintptr
 }
 

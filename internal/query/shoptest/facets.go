@@ -119,7 +119,7 @@ func rangeBuckets(matches []document, path string) []bucket {
 	return ranges
 }
 
-// termBuckets returns a bucket for each term that matches have in field f, and one for null and
+// termBuckets returns a bucket for each term in field f of the matches, and one for null and
 // missing values, sorted by term.
 func termBuckets(matches []document, f field[document]) []bucket {
 	byTerm := map[string][]document{}
@@ -188,7 +188,7 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 }
 
 // aggregate sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the numbers
-// that docs have at path.
+// at path in docs.
 func aggregate(v object, docs []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)

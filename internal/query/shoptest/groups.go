@@ -44,7 +44,7 @@ var groupKeys = []groupKey{
 var groupings = [][]int{{0}, {1}, {3}, {6}, {7}, {3, 4}, {0, 2}, {5, 3}}
 
 // summedFields lists the fields that group queries sum. text is the field as written in the query.
-// path is relative to an order, or to one of its lines if the flag lines is set.
+// path is relative to an order, or to one of its lines if the entry's "lines" flag is set.
 var summedFields = []struct {
 	text, path string
 	lines      bool

@@ -34,9 +34,8 @@ type Write struct {
 // expose bugs. cities also supplies the names of companies, days the dates, and degrees the
 // latitudes and longitudes.
 //
-// The order matters, because the code uses prefixes of the lists: companies[:3] has only company
-// IDs, companies[:7] has only strings and null, and numbers[:11] and numbers[:12] have only
-// numbers.
+// The order matters, because the code uses prefixes of the lists: companies[:3] contains only
+// company IDs, companies[:7] only strings and null, and numbers[:11] and numbers[:12] only numbers.
 var (
 	companies = []string{
 		`"companies/1"`, `"companies/1"`, `"companies/2"`, `"companies/2"`, `"Companies/3"`, `"companies/9"`, `null`,

@@ -117,9 +117,9 @@ func (w *Want) tieGroups() (groups [][]string) {
 	return groups
 }
 
-// Check fails the test if got does not have exactly the expected rows, or has them in the wrong
-// order. It also checks the total and the includes. Rows whose IDs are in Want.optional are
-// ignored, and if there are such IDs, the total is not checked.
+// Check fails the test unless the response contains exactly the expected rows, in a valid order. It
+// also checks the total and the includes. Rows whose IDs are in Want.optional are ignored, and if
+// there are such IDs, the total is not checked.
 func (q *Query) Check(t rapid.TB, got Got) {
 	t.Helper()
 	w := &q.Want

@@ -17,8 +17,8 @@ type Term struct {
 type Analyzer struct {
 	name          string
 	tokenizerName string // the name of the equivalent tokenizer in a Recipe
-	// nextToken returns the first token that begins at or after from. A token with end 0 means that
-	// there is none.
+	// nextToken returns the first token that begins at or after the given offset. A token with end
+	// 0 means that there is none.
 	nextToken     func(text []byte, from int) token
 	lowercase     bool // convert terms to lower case
 	singleTerm    bool // the whole text is one term, with no length limit

@@ -44,8 +44,6 @@ func TestTerms_BuiltInAnalyzers(t *testing.T) {
 	wantTerms("LowerCaseKeywordAnalyzer", "the herons, seen at dawn: ana@mail.example 40719.")
 }
 
-// The last two cases exceed TermBytesMax, which is 255. One long word is truncated to 127 letters
-// of two bytes. A long token that consists of several runs is split after the last run that fits.
 func TestTerms_StandardFollowsClassicTokenizer(t *testing.T) {
 	wantTerms := func(in, want string) {
 		t.Helper()
@@ -69,11 +67,12 @@ func TestTerms_StandardFollowsClassicTokenizer(t *testing.T) {
 	wantTerms("ÄRGER Straße İzmir ȺȾ", "ärger|straße|izmir|ⱥⱦ")
 	wantTerms("cafe\u0301 東京タワー 서울 ไทย", "cafe\u0301|東|京|タ|ワ|ー|서울|ไทย")
 	wantTerms("bad\xffbytes", "bad|bytes")
+	// A word longer than TermBytesMax (255) is truncated, here to 127 two-byte letters.
 	wantTerms(strings.Repeat("ä", 200), strings.Repeat("ä", 127))
+	// An overlong token of several runs is split after the last run that fits.
 	wantTerms(strings.Repeat("1.", 200), strings.Repeat("1.", 126)+"1|"+strings.Repeat("1.", 72)+"1")
 }
 
-// In the last case, both invalid bounds are clamped to 32, so a word of 33 letters has two n-grams.
 func TestTerms_SplitsTokensIntoNGrams(t *testing.T) {
 	if got, want := joinedTerms(text.NGram(2, 3), "Örtl the x"), "ör|ört|rt|rtl|tl"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -81,6 +80,7 @@ func TestTerms_SplitsTokensIntoNGrams(t *testing.T) {
 	if got, want := joinedTerms(mustFind(t, "NGram"), "heron2"), "he|her|hero|heron|heron2|er|ero|eron|eron2|ro|ron|ron2|on|on2|n2"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	// Both invalid bounds are clamped to 32, so a word of 33 letters has two n-grams.
 	if got, want := joinedTerms(text.NGram(40, -1), strings.Repeat("a", 33)), strings.Repeat("a", 32)+"|"+strings.Repeat("a", 32); got != want {
 		t.Errorf("bounds out of order: got %s, want %s", got, want)
 	}

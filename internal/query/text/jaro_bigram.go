@@ -1,7 +1,7 @@
 package text
 
 // JaroWinkler returns the Jaro-Winkler similarity of a and b. It is between 0 and 1, and is 1 for
-// equal strings. The measure counts the characters that both have at nearby positions and how many
+// equal strings. The measure counts the characters that they share at nearby positions and how many
 // of them are transposed, and adds a bonus for a common prefix (Winkler, "String Comparator
 // Metrics", 1990).
 func JaroWinkler(a, b []byte) float64 {

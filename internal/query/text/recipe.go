@@ -16,12 +16,12 @@ import (
 //
 //	{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der","die","das"]}]}
 type Recipe struct {
-	Tokenizer string // a name in the map tokenizers, such as "Standard"
+	Tokenizer string // a key of tokenizers, such as "Standard"
 	Filters   []Step `json:",omitempty"`
 }
 
-// Step is one filter of a Recipe: a name in the map filterKinds, with the filter's arguments. Its
-// JSON form is the name alone, or {"Name": [numbers or words]}.
+// Step is one filter of a Recipe: a key of filterKinds, with the filter's arguments. Its JSON form
+// is the name alone, or {"Name": [numbers or words]}.
 type Step struct {
 	Name    string
 	Words   []string // for Stop; nil means the English stop words
@@ -156,7 +156,7 @@ func checkWordArgs(s Step) string {
 }
 
 // numberRangeChecker returns a filterKind.checkArgs that requires a minimum and a maximum, both
-// between lowest and highest.
+// within the given bounds.
 func numberRangeChecker(lowest, highest int) func(Step) string {
 	return func(s Step) string {
 		if n := s.Numbers; len(n) != 2 || n[0] < lowest || n[1] < n[0] || n[1] > highest {
@@ -169,9 +169,9 @@ func numberRangeChecker(lowest, highest int) func(Step) string {
 // Compose returns the analyzer that r describes. Its name is r.String(). The error is a
 // *RecipeError.
 //
-// Compose also builds two variants for searches. The one for ordinary words has all filters except
-// those for n-grams. The one for wildcard words does not split its input, and has only the filters
-// marked forWildcards.
+// Compose also builds two variants for searches. The one for ordinary words has all but the n-gram
+// filters. The one for wildcard words does not split its input, and has only the filters marked
+// forWildcards.
 func Compose(r Recipe) (*Analyzer, error) {
 	tokenizer := tokenizers[r.Tokenizer]
 	if tokenizer == nil {

@@ -52,8 +52,8 @@ func DeletedProblem(r *row.Row) string {
 	return ""
 }
 
-// commonProblem validates what both kinds of rows have: the row kind, the number of fields, the
-// series key, the etag and the change vector. It returns the problem, or "".
+// commonProblem validates the parts common to both kinds of rows: the row kind, the number of
+// fields, the series key, the etag and the change vector. It returns the problem, or "".
 func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	if r.Kind() != kind || r.Fields() != Fields {
 		return fmt.Sprintf("unexpected row of kind %d with %d fields", r.Kind(), r.Fields())

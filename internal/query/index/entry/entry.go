@@ -16,7 +16,7 @@ type Field struct {
 	// Value is the value to index. An array is flattened at any depth; an object is a single value.
 	Value jsondoc.Value
 	// More holds further values, if a path leads to several. It is empty for a field with
-	// Options.Stored, of which the index would store only Value.
+	// Options.Stored, because the index would store only Value.
 	More []jsondoc.Value
 	// Spatial reports that Value is a location: a WKT string, or an array of latitude and longitude
 	// in degrees.

@@ -71,6 +71,6 @@ type MapContext interface {
 	// @counters and @timeseries.
 	Metadata(id string) (jsondoc.Value, error)
 	// Attachment returns the content of a document's attachment. An attachment that is too large to
-	// load is an error of the item.
+	// load is an item-specific error.
 	Attachment(id, name string) (content []byte, found bool, err error)
 }

@@ -78,9 +78,9 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 	return cursor.Err()
 }
 
-// collectNumbers adds the rows that have a number whose text is accepted by match. The numbers are
-// scanned as several runs, each sorted by text; see sortedRun. The scan of each run starts at
-// minText, and ends when match reports that no more matches can follow.
+// collectNumbers adds the rows containing a number for whose text the callback returns true. The
+// numbers are scanned as several runs, each sorted by text; see sortedRun. The scan of each run
+// starts at minText, and ends when match reports that no more matches can follow.
 func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, minText []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, minText, false)
 	for _, r := range runs {
@@ -100,8 +100,8 @@ func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, minText []by
 	return err
 }
 
-// fullTerm recovers a long term from the record of a row that has it. truncated is the term's form
-// in keys.
+// fullTerm recovers a long term from the record of a row that contains it, given the truncated form
+// used in keys.
 func (s *searcher) fullTerm(f *Field, truncated []byte, row uint32) ([]byte, error) {
 	record, err := s.loadRecord(row)
 	if err != nil {

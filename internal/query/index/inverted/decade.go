@@ -153,9 +153,9 @@ func (d *decade) maxByteAt(i int) byte {
 }
 
 // padDigits returns the smallest number of the decade whose text starts with prefix, by filling the
-// integer part with zeros. If the parameter above is set and prefix has no fraction, it returns the
-// first number after all numbers that start with prefix.
-func (d *decade) padDigits(prefix []byte, above bool) number {
+// integer part with zeros. If pastPrefix is set and prefix has no fraction, it returns the first
+// number after all numbers that start with prefix.
+func (d *decade) padDigits(prefix []byte, pastPrefix bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(prefix) > d.integerDigits && d.integerDigits > exactDigits {
 		// drop the fraction: with it, the text is parsed as a float64, which could round the
@@ -166,7 +166,7 @@ func (d *decade) padDigits(prefix []byte, above bool) number {
 		n, _ := parseNumber(prefix)
 		return n
 	}
-	if value, err := strconv.ParseInt(string(prefix), 10, 64); above && err == nil && value < math.MaxInt64 {
+	if value, err := strconv.ParseInt(string(prefix), 10, 64); pastPrefix && err == nil && value < math.MaxInt64 {
 		prefix = strconv.AppendInt(nil, value+1, 10)
 		if len(prefix) > d.integerDigits {
 			return floatNumber(d.to)

@@ -118,8 +118,9 @@ func (f *flushState) storedRecord(row uint32) []byte {
 	return record
 }
 
-// diffRecords collects the changes between the old and the updated record of one row. old is nil
-// for a new row, and updated is nil for a deleted row. off is the offset of updated in the arena.
+// diffRecords collects the changes between the old and the updated record of one row. The old
+// record is nil for a new row, and the updated one for a deleted row. off is the offset of the
+// updated record in the arena.
 func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	if f.err != nil {
 		return

@@ -15,9 +15,9 @@ func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.Wha
 
 var errTerm = &FormatError{What: "term", Reason: "invalid encoding"}
 
-// RowError reports an entry of a document that cannot be indexed. Writer.Put has then buffered
-// nothing of that document. Writer.Flush also returns a RowError, with an empty ID, if the batch or
-// the index exceeds a limit.
+// RowError reports an entry of a document that cannot be indexed. Writer.Put then buffers no part
+// of that document. Writer.Flush also returns a RowError, with an empty ID, if the batch or the
+// index exceeds a limit.
 type RowError struct {
 	ID, Field, Reason string
 	TooLarge          bool // a limit was exceeded, as opposed to invalid data

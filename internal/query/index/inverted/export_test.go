@@ -37,8 +37,7 @@ func DecodeRecord(record []byte) error {
 	return nil
 }
 
-// ChangeBlock removes rows from and adds rows to the stored posting block old, and returns the new
-// block.
+// ChangeBlock removes rows from and adds rows to a stored posting block, and returns the new block.
 func ChangeBlock(old []byte, removed, added []uint32) []byte {
 	changes := appendChanges(appendChanges(nil, removed, removePosting), added, addPosting)
 	slices.Sort(changes)
@@ -54,9 +53,9 @@ func DecodeBlock(stored []byte) (rows []uint32, problem string) {
 	return slices.Collect(s.all()), checkBlock(stored)
 }
 
-// ChangeCounts applies set, which maps rows to their new counts, to the stored block of counts old,
-// and returns the new block. A count of 0 removes the row's entry. A block of counts holds one
-// number per row for scoring, such as the length of a field in words; see counts.go.
+// ChangeCounts applies new per-row counts to a stored block of counts, and returns the new block. A
+// count of 0 removes the row's entry. A block of counts holds one number per row for scoring, such
+// as the length of a field in words; see counts.go.
 func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	var changes []countEntry
 	for row, n := range set {

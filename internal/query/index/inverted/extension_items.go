@@ -39,9 +39,9 @@ func (r *Reader) appendDocumentRows(dst []uint32, id []byte) ([]uint32, error) {
 	return dst, c.Err()
 }
 
-// rowsOfMultiRowDocuments returns the rows whose documents may have other rows. In an index of
-// extension items these are all rows, because the index does not record which documents have
-// several items.
+// rowsOfMultiRowDocuments returns the rows whose documents may have other rows. In an index on
+// counters or time series these are all rows, because the index does not record which documents
+// have several items.
 func (s *searcher) rowsOfMultiRowDocuments() (rowSet, error) {
 	extensions, err := s.hasExtensionItems()
 	switch {

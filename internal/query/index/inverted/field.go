@@ -63,7 +63,7 @@ func (f *Field) prepare() error {
 	if name := f.Options.Analyzer; name != "" {
 		var ok bool
 		if f.analyzer, ok = text.Find(name); !ok {
-			return &QueryError{Field: f.Name, Reason: fmt.Sprintf("there is no analyzer called %q", name)}
+			return &QueryError{Field: f.Name, Reason: fmt.Sprintf("unknown analyzer %q", name)}
 		}
 	}
 	for word := range f.analyzer.Terms([]byte("XX")) {

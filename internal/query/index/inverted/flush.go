@@ -206,7 +206,7 @@ func (f *flushState) allocateRow() uint32 {
 		return f.free[f.freeUsed-1]
 	}
 	if f.nextRow == unassignedRow {
-		f.err = &RowError{Reason: fmt.Sprintf("the index has %d rows already", uint32(RowsMax)), TooLarge: true}
+		f.err = &RowError{Reason: fmt.Sprintf("an index can have at most %d rows", uint32(RowsMax)), TooLarge: true}
 		return unassignedRow
 	}
 	f.nextRow++

@@ -130,8 +130,8 @@ func hasWord(line []text.Term, w text.Word) bool {
 	return false
 }
 
-// containsTermsWithinDistance reports whether line has all wanted terms with at most distance other
-// words among them. It tries every window that is short enough.
+// containsTermsWithinDistance reports whether line contains all wanted terms with at most distance
+// other words among them. It tries every window that is short enough.
 func containsTermsWithinDistance(line []text.Term, wanted map[string]bool, distance int) bool {
 	for i := range line {
 		found := map[string]bool{}

@@ -12,9 +12,9 @@ import (
 // once.
 func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 
-// HitsFrom is like Hits, but skips the first start matching rows. Later rows of the skipped
-// documents are not yielded either, and count as duplicates. Skipping is cheap if each document has
-// one row.
+// HitsFrom is like Hits, but first skips the given number of matching rows. Later rows of the
+// skipped documents are not yielded either, and count as duplicates. Skipping is cheap if each
+// document has one row.
 //
 // Records are looked up in batches. If Request.ExpectedHits is set, the batch ends with the last
 // expected hit, and any further records are looked up one at a time, because the caller may stop at

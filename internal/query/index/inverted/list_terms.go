@@ -19,14 +19,14 @@ const NullText = "NULL_VALUE"
 // Terms yields the terms of a field: null first, and then all others, including numbers, in text
 // order. It stops at the first error.
 //
-// If the parameter after is not empty, Terms yields only the terms that sort after that text. If it
-// is NullText, Terms skips only null.
-func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term, error] {
+// If startAfter is not empty, Terms yields only the terms that sort after it. If it is NullText,
+// Terms skips only null.
+func (r *Reader) Terms(ctx context.Context, field, startAfter string) iter.Seq2[Term, error] {
 	return func(yield func(Term, error) bool) {
 		s := newSearcher(ctx, r, 0)
 		f, err := s.field(field)
 		if err == nil && f != nil {
-			err = s.listTerms(f, after, func(t Term) bool { return yield(t, nil) })
+			err = s.listTerms(f, startAfter, func(t Term) bool { return yield(t, nil) })
 		}
 		if err != nil {
 			yield(Term{}, err)
@@ -34,22 +34,22 @@ func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term,
 	}
 }
 
-func (s *searcher) listTerms(f *Field, after string, yield func(Term) bool) error {
-	if after == "" {
+func (s *searcher) listTerms(f *Field, startAfter string, yield func(Term) bool) error {
+	if startAfter == "" {
 		nullRows, err := s.rowsWithTerm(f.number, []byte{markNull})
 		if err != nil || nullRows.count > 0 && !yield(Term{NullText, nullRows.count}) {
 			return err
 		}
 	}
-	if after == NullText {
-		after = ""
+	if startAfter == NullText {
+		startAfter = ""
 	}
-	texts, err := s.iterateTexts(f, []byte(after), false)
+	texts, err := s.iterateTexts(f, []byte(startAfter), false)
 	if err != nil {
 		return err
 	}
 	for texts.next() {
-		if after != "" && string(texts.text) == after {
+		if startAfter != "" && string(texts.text) == startAfter {
 			continue
 		}
 		if !yield(Term{string(texts.text), texts.count(s.rowLimit)}) {

@@ -37,11 +37,11 @@ func NewReader(tx storage.Tx) (*Reader, error) {
 // RowCount returns the number of rows.
 func (r *Reader) RowCount() int { return int(r.rows.Entries()) }
 
-// DocumentCount returns the number of documents that have rows. In an index of extension items, it
-// counts the items.
+// DocumentCount returns the number of documents that have rows. In an index on counters or time
+// series, it counts the counters or segments.
 func (r *Reader) DocumentCount() int { return int(r.ids.Entries()) }
 
-// Fields returns every field that any row has or ever had, sorted by name.
+// Fields returns every field that has ever occurred in a row, sorted by name.
 func (r *Reader) Fields() ([]*Field, error) { return readFields(r.fields) }
 
 func loadFields(tx storage.Tx) ([]*Field, error) {

@@ -14,10 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// terms computes what Reader.Terms should yield, by scanning all rows. If the parameter after is
-// not empty, it omits the null term and the terms that do not sort after that text. If it is
+// terms computes what Reader.Terms should yield, by scanning all rows. If startAfter is not empty,
+// it omits the null term and the terms that do not sort after that text. If it is
 // inverted.NullText, it omits only the null term.
-func (m model) terms(field, after string) []inverted.Term {
+func (m model) terms(field, startAfter string) []inverted.Term {
 	rows := map[string]int{}
 	nulls := 0
 	for _, row := range m.rows() {
@@ -34,12 +34,12 @@ func (m model) terms(field, after string) []inverted.Term {
 		}
 	}
 	var all []inverted.Term
-	if nulls > 0 && after == "" {
+	if nulls > 0 && startAfter == "" {
 		all = append(all, inverted.Term{Text: inverted.NullText, Rows: nulls})
 	}
 	var texts []string
 	for text := range rows {
-		if after == "" || after == inverted.NullText || text > after {
+		if startAfter == "" || startAfter == inverted.NullText || text > startAfter {
 			texts = append(texts, text)
 		}
 	}
@@ -53,9 +53,9 @@ func (m model) terms(field, after string) []inverted.Term {
 func wantTermsMatchModel(t *rapid.T, idx *testIndex, m model) {
 	t.Helper()
 	field := rapid.SampledFrom(fieldNames).Draw(t, "field of terms")
-	after := ""
+	startAfter := ""
 	if known := m.terms(field, ""); len(known) > 0 && rapid.Bool().Draw(t, "start after a term") {
-		after = rapid.SampledFrom(known).Draw(t, "after").Text + rapid.SampledFrom([]string{"", "", "0", "5", "\x00", "."}).Draw(t, "suffix")
+		startAfter = rapid.SampledFrom(known).Draw(t, "after").Text + rapid.SampledFrom([]string{"", "", "0", "5", "\x00", "."}).Draw(t, "suffix")
 	}
 	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
@@ -63,14 +63,14 @@ func wantTermsMatchModel(t *rapid.T, idx *testIndex, m model) {
 			t.Fatal(err)
 		}
 		var got []inverted.Term
-		for term, err := range r.Terms(t.Context(), field, after) {
+		for term, err := range r.Terms(t.Context(), field, startAfter) {
 			if err != nil {
 				t.Fatal(err)
 			}
 			got = append(got, term)
 		}
-		if diff := cmp.Diff(got, m.terms(field, after)); diff != "" {
-			t.Fatalf("terms of %s after %q (-got +want):\n%s", field, after, diff)
+		if diff := cmp.Diff(got, m.terms(field, startAfter)); diff != "" {
+			t.Fatalf("terms of %s after %q (-got +want):\n%s", field, startAfter, diff)
 		}
 	})
 }
@@ -175,9 +175,9 @@ func TestReader_MatchOffsets(t *testing.T) {
 	wantHighlighted("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 
-// To find the numbers whose text sorts after a given text, Terms may increment the number that the
-// leading digits of that text form; see decade.padDigits. Here those digits are the largest int64,
-// which cannot be incremented.
+// To find the numbers whose text sorts after a given text, Terms may increment the number formed by
+// its leading digits; see decade.padDigits. Here those digits are the largest int64, which cannot
+// be incremented.
 func TestReader_TermsAfterMaxInt64(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

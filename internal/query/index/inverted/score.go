@@ -98,7 +98,7 @@ func (s *scorer) rowScore(row uint32) (float64, error) {
 }
 
 // add adds the clauses of q, with their scores multiplied by factor. The clauses apply only to the
-// rows in eligible, which match the enclosing conditions.
+// eligible rows, which match the enclosing conditions.
 func (s *scorer) add(q Query, eligible rowSet, factor float64) error {
 	switch q := q.(type) {
 	case nil, All, None, Not:

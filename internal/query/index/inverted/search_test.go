@@ -55,7 +55,7 @@ func drawValue(t *rapid.T) any {
 var fieldNames = []string{"a", "b", "exact"}
 
 // drawQuery draws a query in which And, Or, Not, Intersect and Boost are nested at most depth
-// levels deep. The drawn number kind selects the type of the query: 0 to 10 are the types without
+// levels deep. A random integer selects the type of the query: 0 to 10 are the types without
 // subqueries.
 func drawQuery(t *rapid.T, depth int) inverted.Query {
 	field := rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field")

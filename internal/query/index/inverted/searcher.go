@@ -227,11 +227,10 @@ func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Valu
 	return nil
 }
 
-// equivalentNumberTerm takes a string term and returns the term of the number that has the same
-// text, if there is such a number. The text of a string term follows its marker byte and precedes
-// its two-byte terminator.
+// equivalentNumberTerm takes a string term and returns the number term with the same text, if there
+// is one. The text of a string term follows its marker byte and precedes its two-byte terminator.
 func equivalentNumberTerm(term []byte) (number []byte, ok bool) {
-	const numberTermBytesMax = 32 // more than the term of any number's text needs
+	const numberTermBytesMax = 32 // enough for the string term of any number
 	if len(term) > numberTermBytesMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false
 	}

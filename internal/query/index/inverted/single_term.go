@@ -15,7 +15,7 @@ import (
 
 // searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, if
 // its value matches two terms (a string and a number), or if the rows must be ranked by their
-// boosts or cleared of duplicate documents.
+// boosts or deduplicated by document.
 func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 	equal, ok := req.Query.(Equal)
 	if !ok || len(req.Order) > 0 || equal.Field == FieldID {

@@ -19,7 +19,7 @@ type sortedRun struct {
 	// the run is in descending text order; for negative numbers, r.terms iterates the opposite way
 	reverse  bool
 	peeked   bool           // r.terms is positioned on a term that has not been returned yet
-	buffered []bufferedTerm // sorted terms to return before those of the iterator
+	buffered []bufferedTerm // sorted terms to return before the iterator's terms
 	buf      []byte
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Lengths of spatial terms. The term of a point consists of a marker, the point's grid position, X
 // and Y. The term of a cell consists of a marker, the first grid position in the cell, and the
-// cell's level. A grid position is the number of a smallest cell of the grid; see geo.Grid.At.
+// cell's level. A grid position is the number of a leaf cell of the grid; see geo.Grid.At.
 const (
 	pointBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1

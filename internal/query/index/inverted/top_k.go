@@ -19,8 +19,8 @@ import (
 //
 // A clause is one search word or one other condition of the query; see clauseScorer. Each clause
 // has an upper bound on the score that it can give a row. The invariant is that a row is skipped
-// only if the sum of the bounds of the clauses that it matches is below the kth best score so far,
-// so pruning never changes the result.
+// only if the sum of its matching clauses' bounds is below the kth best score so far, so pruning
+// never changes the result.
 
 // scoredRow is a row with its score. The zero value, in which valid is false, means "no row".
 type scoredRow struct {
@@ -54,7 +54,7 @@ func defaultTopK() int {
 	return 128
 }
 
-// ranked yields the rows by descending score, with ties in row order. expected is the number of
+// ranked yields the rows by descending score, with ties in row order. The argument is the number of
 // rows that the caller will probably take, or 0 if unknown. Taking more causes further passes.
 func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {

@@ -87,8 +87,8 @@ type countReader struct {
 	key          []byte // key of the last requested block; nil if no row has a count
 	windowNumber uint32 // the last requested window
 	rows         window // the requested rows in that window
-	// loaded is set if the last load succeeded, so that the field counts is valid for windowNumber
-	// and rows.
+	// loaded is set if the last load succeeded, so that countReader.counts is valid for
+	// windowNumber and rows.
 	loaded bool
 	cursor btree.Cursor // positioned on that window's block, or on the next entry
 }

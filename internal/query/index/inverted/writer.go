@@ -165,7 +165,7 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		}
 	}
 	if len(w.byNumber) > FieldsMax {
-		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("the index has %d fields already", FieldsMax), TooLarge: true}
+		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("an index can have at most %d fields", FieldsMax), TooLarge: true}
 	}
 	f = &Field{Name: v.Name, number: uint16(len(w.byNumber)), Options: w.fieldOptions[v.Name]}
 	if v.Options != nil {
@@ -175,7 +175,7 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		f.Options.Spatial = &entry.Spatial{}
 	}
 	if f.prepare() != nil {
-		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("there is no analyzer called %q", f.Options.Analyzer)}
+		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("unknown analyzer %q", f.Options.Analyzer)}
 	}
 	w.fields[v.Name] = f
 	w.byNumber = append(w.byNumber, f)

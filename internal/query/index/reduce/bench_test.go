@@ -31,7 +31,7 @@ func newOrders(b *testing.B, companies int) []jsondoc.Value {
 	return all
 }
 
-// mapOrder returns the map result of an order. The parameter one holds the JSON number 1, the value
+// mapOrder returns the map result of an order. The second argument is the JSON number 1, the value
 // of Count, so that it is not parsed for each order.
 func mapOrder(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	company, _ := doc.Field("Company")

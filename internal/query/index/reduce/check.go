@@ -146,8 +146,8 @@ func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	}
 }
 
-// checkRows checks that the tree of a group has rows of exactly the documents in want. The state of
-// the record is the level of the root in one byte, followed by the root's items.
+// checkRows checks that the tree of a group contains rows from exactly the documents in want. The
+// state of the record is the level of the root in one byte, followed by the root's items.
 func (c *checker) checkRows(r groupRecord, want *contributions) {
 	found := contributions{}
 	if len(r.state) == 0 {

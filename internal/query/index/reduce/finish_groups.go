@@ -34,7 +34,7 @@ func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) 
 }
 
 // finishGroup updates the stored record of the group w.groups.entries[i], and returns the group's
-// new result as a Change. changed reports whether the caller must be notified: the result has
+// new result as a Change. It also reports whether the caller must be notified: the result has
 // changed or was deleted, or the reduce function failed.
 func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed bool, err error) {
 	g := &w.groups.entries[i]

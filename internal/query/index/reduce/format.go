@@ -26,8 +26,8 @@ import (
 //	the totals (totals.go), or the root of the row tree: its level in one byte, then its items
 //
 // In the same tree, a group ID followed by a node ID in 8 bytes, big-endian, maps to the items of a
-// node below the root of that group's row tree. The items at level 0 are rows, and those at higher
-// levels are the results of child nodes. An item consists of:
+// node below the root of that group's row tree. The items at level 0 are rows, and the items at
+// higher levels are the results of child nodes. An item consists of:
 //
 //	document number; for a child node, a lower bound of the document numbers
 //	  in that child, which exceeds all document numbers in the previous child

@@ -34,10 +34,10 @@ func TestDecimal_HasCanonicalText(t *testing.T) {
 	wantCanonical("0.1000000000000000055511151231257827021181583404541015625", "0.1") // more than digitsMax digits
 }
 
-// FuzzAmount checks that the decimal a keeps its value and has one canonical text, and that adding
+// FuzzDecimal checks that the decimal a keeps its value and has one canonical text, and that adding
 // and then subtracting b gives a again. Every number must keep its float64 value. A short number,
 // which has too few digits to be rounded, must also keep its exact value, unless it underflows to 0.
-func FuzzAmount(f *testing.F) {
+func FuzzDecimal(f *testing.F) {
 	for _, s := range []string{"0", "-1.50", "1e300", "-2.5e-300", "12345678901234567890.125", "999999999999999999", "9223372036854775807"} {
 		f.Add(s, "0.1")
 	}

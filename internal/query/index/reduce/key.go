@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// Markers for values that only group keys can have, in addition to those of package sortkey.
+// Markers for values that only group keys can have, in addition to the markers in package sortkey.
 const (
 	arrayMark  = 0x50 // followed by the item count in 4 bytes, and the items
 	objectMark = 0x60 // followed by the JSON text as a string
@@ -81,7 +81,7 @@ func appendKeyText(dst, key []byte) (text, rest []byte, err error) {
 
 func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 	if len(key) < 4 {
-		return dst, nil, &CorruptError{Tree: keysTree, Reason: "an array without its length"}
+		return dst, nil, &CorruptError{Tree: keysTree, Reason: "an array's length is missing"}
 	}
 	n, rest := binary.BigEndian.Uint32(key), key[4:]
 	dst = append(dst, '[')

@@ -4,9 +4,9 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // A document can contribute several rows to one group. They are reduced immediately, and their
 // result takes their place. While the group is small enough to fit in its root node, the original
-// rows are stored next to that result, and the group is reduced from them. The function then sees
-// all rows of the group together, rather than a mix of rows and partial results. This makes many
-// functions that cannot re-reduce their own output, such as a plain average, correct for small
+// rows are stored next to that result, and the group is reduced from them. The reduce function then
+// sees all rows of the group together, rather than a mix of rows and partial results. This makes
+// many functions that cannot re-reduce their own output, such as a plain average, correct for small
 // groups.
 
 // multiRowMark is the first byte of the data of an item (node.go) that holds several rows. The data

@@ -10,7 +10,7 @@ import (
 type item struct {
 	number uint64 // document number; for a child node, its lowest document number when it was written
 	node   uint64 // ID of the child node; 0 at level 0
-	data   []byte // one or several rows (multi_row.go), or the child's result; empty if the function failed
+	data   []byte // rows (multi_row.go) or the child's result; empty if the reduce function failed
 }
 
 // itemBytes is the approximate size of an item without its data.
@@ -60,8 +60,8 @@ func decodeItems(level uint8, src []byte) ([]item, error) {
 type child struct {
 	item
 	items []item
-	// dirty is set if the node must be written. The field items then holds its new content, and is
-	// otherwise nil.
+	// dirty is set if the node must be written. In that case child.items holds the new content;
+	// otherwise it is nil.
 	dirty bool
 	// shrunk is set if the batch has made the node smaller.
 	shrunk bool

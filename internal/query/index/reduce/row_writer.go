@@ -30,7 +30,7 @@ func NewRowWriter(f Function) *RowWriter {
 // Put replaces the previous rows of a document with rows, using only the names and values of their
 // fields. id must be lowercase. Put retains id, but not rows.
 //
-// Rows of one document with the same key are reduced immediately. If the function fails, Put
+// Rows of one document with the same key are reduced immediately. If the reduce function fails, Put
 // returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
 	firstRow := len(w.rows)

@@ -98,7 +98,7 @@ func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ Grou
 	}
 	count, sums := t.counts[group], t.sums[group*len(t.def.Sums):][:len(t.def.Sums)]
 	if count < 0 {
-		return false, nil, &CorruptError{Tree: groupsTree, Reason: "a group that lost more rows than it had"}
+		return false, nil, &CorruptError{Tree: groupsTree, Reason: "a group has a negative row count"}
 	}
 	if count == 0 {
 		return false, nil, nil

@@ -86,7 +86,7 @@ func TestTotals_CountsAndSumsByKey(t *testing.T) {
 		`{"Tags":["a",2],"K":1,"n":2}`, `{"Tags":[2,"a"],"K":1,"n":1}`, `{"Tags":null,"K":1,"n":1}`)
 }
 
-// After any sequence of puts and deletes, the totals exactly equal those of the remaining
+// After any sequence of puts and deletes, the totals exactly equal the totals of the remaining
 // documents.
 func TestTotals_EqualRecomputation(t *testing.T) {
 	numbers := []string{"1", "0.1", "-2.75", "1e300", "-1e300", "1e-300", "123456789012345678901234567890", "9223372036854775807", "-0.0", "3.0e2", `"x"`}

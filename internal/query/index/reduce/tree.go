@@ -28,7 +28,7 @@ const (
 //
 // Nodes at level 0 hold rows ordered by document number. Each higher node holds the result of each
 // of its children, and the result of the root is the result of the group. A change therefore costs
-// one call of the function per level. All changes of a batch descend the tree together, and
+// one call of the reduce function per level. All changes of a batch descend the tree together, and
 // propagation stops at a node whose result is unchanged.
 type treeAggregator struct {
 	function    Function
@@ -46,7 +46,7 @@ type treeAggregator struct {
 	nodeKey     []byte
 	encodedNode []byte
 	memory      arena // holds copies of items, because their pages may change
-	reduceErr   error // the first error of the function
+	reduceErr   error // the first error from the reduce function
 }
 
 // rowChange replaces the row of one document in a group. group is an index in Writer.groups, and
@@ -85,8 +85,8 @@ func (t *treeAggregator) groupChanges(group int) []rowChange {
 }
 
 // finish applies a group's changes to its tree, and stores the new root and result in r. If the
-// items of the root are unchanged, it calls the function only if the group has no result because an
-// earlier call failed.
+// items of the root are unchanged, it calls the reduce function only if the group has no result
+// because an earlier call failed.
 func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error) {
 	t.groupsTree, t.counters, t.ctx, t.groupID, t.reduceErr = s.groups, &s.counters, ctx, id, nil
 	t.memory.reset()
@@ -143,7 +143,8 @@ func (t *treeAggregator) apply(level uint8, items []item, changes []rowChange) (
 	return t.writeChildren(level-1, children)
 }
 
-// applyToChild descends into a child if it has changes, or if the function failed for it last time.
+// applyToChild descends into a child if it has changes, or if the reduce function failed for it
+// last time.
 func (t *treeAggregator) applyToChild(level uint8, it item, changes []rowChange) (child, error) {
 	if len(changes) == 0 && len(it.data) > 0 {
 		return child{item: it}, nil
@@ -181,9 +182,9 @@ func mergeRows(rows []item, changes []rowChange) []item {
 	return append(merged, rows...)
 }
 
-// reduceItems returns the result of a node, or nil if the function fails for it or has failed for
-// one of its children. If the only item is already a result, it is returned as is. The result is in
-// t.memory or aliases items.
+// reduceItems returns the result of a node, or nil if the reduce function fails for it or has
+// failed for one of its children. If the only item is already a result, it is returned as is. The
+// result is in t.memory or aliases items.
 func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
 	t.reduceInput = t.reduceInput[:0]
 	for _, it := range items {
@@ -211,8 +212,8 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 	return result, nil
 }
 
-// reduce calls the function on t.reduceInput, and returns the result in memory that the given arena
-// owns.
+// reduce calls the reduce function on t.reduceInput, and returns the result in memory that the
+// given arena owns.
 func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
 	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.reduceInput)
 	clear(t.reduceInput)

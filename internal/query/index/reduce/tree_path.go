@@ -11,7 +11,7 @@ import (
 // into pages and is valid until the transaction ends.
 type TreePath struct {
 	Key       []byte      // the group key as a JSON array
-	Result    jsondoc.Doc // nil if the function failed
+	Result    jsondoc.Doc // nil if the reduce function failed
 	MapResult []byte      // the row of the requested document as JSON; nil if no document was requested
 	Nodes     []Node      // from the root down; empty if only totals are stored
 
@@ -32,8 +32,7 @@ type NodeItem struct {
 	// into that child. It can be passed to Inspector.PathToGroup.
 	Number   uint64
 	Document string // lowercase ID of the row's document; empty for a child node or if too costly to find
-	// the row, or the result of a child or of one document's several rows; nil if the function
-	// failed
+	// the row, or the result of a child or multi-row item; nil if the function failed
 	Value jsondoc.Doc
 	// number of level-0 items under this item, or 1 at level 0, so that several rows of one
 	// document count once; 0 if too costly to count

@@ -64,8 +64,8 @@ func TestInspector_ExplainsResults(t *testing.T) {
 	}))
 }
 
-// checkPath compares each result on a path with the items below it. The last node must have a row
-// of document.
+// checkPath compares each result on a path with the items below it. The last node must contain a
+// row of the given document.
 func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 	t.Helper()
 	parentResult := path.Result
@@ -89,7 +89,7 @@ func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 }
 
 // If only totals are stored, a document has one path to its group. MapResult is the document's own
-// contribution, and Result includes those of the other documents.
+// contribution, and Result also covers the other documents.
 func TestInspector_ExplainsTotals(t *testing.T) {
 	def := newTotals([]string{"K"}, "N")
 	env, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)

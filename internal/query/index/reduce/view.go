@@ -57,12 +57,11 @@ func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 	}
 }
 
-// Results yields the groups whose IDs are greater than the parameter after, in ID order. It sets
-// only Change.Group and Change.Result, which is nil if the reduce function failed. It stops at the
-// first error.
-func (v View) Results(after GroupID) iter.Seq2[Change, error] {
+// Results yields the groups with IDs greater than afterID, in ID order. It sets only Change.Group
+// and Change.Result, which is nil if the reduce function failed. It stops at the first error.
+func (v View) Results(afterID GroupID) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
-		for r, err := range v.records(after) {
+		for r, err := range v.records(afterID) {
 			if !yield(Change{Group: r.group, Result: r.result}, err) {
 				return
 			}
@@ -76,24 +75,23 @@ type groupRecord struct {
 	group GroupID
 }
 
-// records yields the records of the groups whose IDs are greater than the parameter after, in ID
-// order. The nodes of a group follow its record in groupsTree, so records seeks to each next ID to
-// skip them.
-func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
+// records yields the records of the groups with IDs greater than afterID, in ID order. The nodes of
+// a group follow its record in groupsTree, so records seeks to each next ID to skip them.
+func (v View) records(afterID GroupID) iter.Seq2[groupRecord, error] {
 	return func(yield func(groupRecord, error) bool) {
 		cursor := v.groups.Cursor()
 		var key [groupIDBytes]byte
-		for cursor.Seek(appendGroupID(key[:0], after+1)) {
+		for cursor.Seek(appendGroupID(key[:0], afterID+1)) {
 			group, ok := decodeGroupID(cursor.Key())
 			if !ok {
-				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Reason: "nodes belong to a missing group"})
+				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: afterID + 1, Reason: "nodes belong to a missing group"})
 				return
 			}
 			r, err := decodeRecord(cursor.Value())
 			if !yield(groupRecord{record: r, group: group}, err) || err != nil {
 				return
 			}
-			after = group
+			afterID = group
 		}
 		if err := cursor.Err(); err != nil {
 			yield(groupRecord{}, err)

@@ -202,8 +202,8 @@ func (w *Writer) replaceRows(ctx context.Context) error {
 }
 
 // replaceDocument passes the changes of one document to the aggregator, and updates the document's
-// entry in documentsTree. A new document gets a document number only if rows are stored. Totals,
-// whose aggregator is the one that reports needsOldData, have no use for the number.
+// entry in documentsTree. A new document gets a document number only if rows are stored. Totals
+// (for which needsOldData is true) do not use the number.
 func (w *Writer) replaceDocument(d document) error {
 	key := append(w.scratch.key[:0], d.id...)
 	w.scratch.key = key

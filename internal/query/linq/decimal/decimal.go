@@ -10,7 +10,7 @@ const (
 	// ScaleMax is the maximum number of digits after the decimal point.
 	ScaleMax = 28
 	// float64Digits is the number of significant digits that identify a float64 exactly. A result
-	// that rounding leaves with fewer digits is rejected, because a float64 would be more precise.
+	// with fewer digits after rounding is rejected, because a float64 would be more precise.
 	float64Digits = 17
 )
 
