@@ -103,7 +103,7 @@ func trackItem[T any](s *Session, item *Item[T]) error {
 	if err != nil {
 		return err
 	}
-	e := &entity{id: raw.id, doc: delivered, changeVector: raw.changeVector, metadata: raw.metadata}
+	e := &entity{id: raw.id, doc: delivered, changeVector: raw.changeVector, metadata: raw.metadata, conventions: &s.store.config.Conventions}
 	if err := e.setBaseline(raw.text); err != nil {
 		return err
 	}

@@ -120,7 +120,7 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 			return err
 		}
 	}
-	text, err := encodeDocument(doc, collection)
+	text, err := conventions.encodeDocument(doc, collection)
 	if err != nil {
 		return &DecodeError{id, err}
 	}
@@ -134,8 +134,8 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 
 // encodeDocument encodes doc as JSON and adds @metadata with the collection. An existing @metadata
 // property is kept unchanged.
-func encodeDocument(doc any, collection string) ([]byte, error) {
-	text, err := jsonedit.Marshal(doc)
+func (c Conventions) encodeDocument(doc any, collection string) ([]byte, error) {
+	text, err := c.marshal(doc)
 	if err != nil || collection == "" {
 		return text, err
 	}

@@ -89,9 +89,9 @@ func (s *Session) reload(e *entity, d *rawDocument) error {
 	if err := clearValue(e.doc); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(d.text, e.doc); err != nil {
-		return &DecodeError{e.id, err}
+	if err := e.conventions.unmarshal(d.text, e.doc, d.id); err != nil {
+		return err
 	}
 	e.id, e.changeVector, e.metadata, e.deleted, e.isNew, e.expected = d.id, d.changeVector, d.metadata, false, false, nil
-	return errors.Join(s.store.config.Conventions.setID(e.doc, d.id), e.setBaseline(d.text))
+	return e.setBaseline(d.text)
 }

@@ -60,6 +60,8 @@ type Config struct {
 	// LastWriteWins disables optimistic concurrency for all sessions, so that a save overwrites
 	// concurrent changes by other clients.
 	LastWriteWins bool
+	// Trace, if not nil, observes each request.
+	Trace TraceFunc
 }
 
 // withDefaults validates c and returns a copy with the defaults filled in.

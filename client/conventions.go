@@ -18,7 +18,7 @@ type Conventions struct {
 	Collection func(reflect.Type) string
 	// IDField returns the name of the string field that holds the document ID in a struct type, or
 	// "" if there is none. If IDField is nil, the field with the tag `rookery:"id"` is used. The
-	// field must also have the tag `json:"-"`.
+	// field is never stored in the document body, even if it has a JSON name.
 	IDField func(reflect.Type) string
 	// IDPrefix returns the prefix of generated IDs for a collection. If it is nil, the
 	// package-level IDPrefix function is used.
@@ -110,42 +110,6 @@ func exportedFields(t reflect.Type) func(yield func(reflect.StructField) bool) {
 			}
 		}
 	}
-}
-
-// findIDField returns the ID field of doc, which must be a non-nil pointer. ok is false if the type
-// has no such field.
-func (c Conventions) findIDField(doc any) (field reflect.Value, ok bool, err error) {
-	v := reflect.ValueOf(doc).Elem()
-	if v.Kind() != reflect.Struct {
-		return reflect.Value{}, false, nil
-	}
-	name := c.IDField(v.Type())
-	if name == "" {
-		return reflect.Value{}, false, nil
-	}
-	structField, ok := v.Type().FieldByName(name)
-	if !ok || structField.Type.Kind() != reflect.String || !structField.IsExported() {
-		return reflect.Value{}, false, &UsageError{
-			"field " + name + " of " + v.Type().String(), "the ID field must be an exported string",
-		}
-	}
-	// The ID is stored in the metadata, not in the document body. A second copy in the body would
-	// become wrong when the server completes the ID.
-	if structField.Tag.Get("json") != "-" {
-		return reflect.Value{}, false, &UsageError{
-			"field " + name + " of " + v.Type().String(), "the ID field needs the tag json:\"-\" as well",
-		}
-	}
-	return v.FieldByIndex(structField.Index), true, nil
-}
-
-// setID assigns id to the ID field of doc, if it has one.
-func (c Conventions) setID(doc any, id string) error {
-	field, ok, err := c.findIDField(doc)
-	if ok {
-		field.SetString(id)
-	}
-	return err
 }
 
 // clearValue zeroes the value that doc points to, so that decoding into it does not leave removed

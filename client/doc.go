@@ -6,11 +6,13 @@
 // and [Session.Delete] add and remove documents, and [Session.SaveChanges] sends all changes as one
 // transaction.
 //
-//	store, err := client.Open(ctx, client.Config{URLs: []string{"http://127.0.0.1:8080"}, Database: "shop"})
+//	store, err := client.Connect(ctx, "http://127.0.0.1:8080/shop")
 //	s := store.Session()
 //	user, ok, err := client.Load[User](ctx, s, "users/1-A")
 //	user.Name = "Ada"
 //	err = s.SaveChanges(ctx)
+//
+// [Get], [Store.Put] and [Store.Delete] access a single document without a session.
 //
 // Package client/rql builds the text and the parameters of a query.
 //

@@ -189,7 +189,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*response, error)
 			req.Header.Set("If-None-Match", cached.ETag)
 		}
 	}
-	resp, err := s.send(req, c) //nolint:bodyclose // read or the reader of the stream closes the body
+	resp, err := s.sendTraced(req, c) //nolint:bodyclose // read or the reader of the stream closes the body
 	if err != nil {
 		return nil, err
 	}

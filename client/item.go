@@ -123,13 +123,13 @@ func (i *Item[T]) decode(s *Store, raw *batchstream.Item, scratch []byte) []byte
 }
 
 func unmarshalWithID(c Conventions, text []byte, doc any, id string) error {
-	if err := json.Unmarshal(text, doc); err != nil {
-		return &DecodeError{id, err}
+	if err := c.unmarshal(text, doc, id); err != nil {
+		return err
 	}
 	if pair, ok := doc.(interface {
 		setIDs(Conventions, string) error
 	}); ok {
 		return pair.setIDs(c, id)
 	}
-	return c.setID(doc, id)
+	return nil
 }

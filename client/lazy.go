@@ -71,7 +71,7 @@ func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[ma
 // LazyQuery adds a query to b. Its result holds the values that [Query] would yield.
 func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]*T] {
 	s := b.session
-	settings := s.querySettings(rql, options)
+	settings := s.querySettings(context.Background(), rql, options)
 	l := &Lazy[[]*T]{}
 	c, err := queryCall(settings)
 	l.entry = &lazyCall{request: c, err: err, done: err != nil, handle: func(resp *response) error {

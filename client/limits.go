@@ -133,3 +133,7 @@ const (
 	// idleConnsPerNode is the number of idle connections that are kept open to each node.
 	idleConnsPerNode = 64
 )
+
+// ownWritesWaitMax is how long a query waits for an index to process the writes of its own session.
+// That normally takes milliseconds; the limit applies to an index that is paused or being rebuilt.
+const ownWritesWaitMax = 5 * time.Second

@@ -275,7 +275,7 @@ func decodeAndTrack[T any](s *Session, d *rawDocument) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &entity{id: d.id, doc: doc, changeVector: d.changeVector, metadata: d.metadata}
+	e := &entity{id: d.id, doc: doc, changeVector: d.changeVector, metadata: d.metadata, conventions: &s.store.config.Conventions}
 	if err := e.setBaseline(d.text); err != nil {
 		return nil, err
 	}
@@ -286,8 +286,8 @@ func decodeAndTrack[T any](s *Session, d *rawDocument) (*T, error) {
 // decode decodes d into a new, untracked value.
 func decode[T any](s *Session, d *rawDocument) (*T, error) {
 	doc := new(T)
-	if err := json.Unmarshal(d.text, doc); err != nil {
-		return nil, &DecodeError{d.id, err}
+	if err := s.store.config.Conventions.unmarshal(d.text, doc, d.id); err != nil {
+		return nil, err
 	}
-	return doc, s.store.config.Conventions.setID(doc, d.id)
+	return doc, nil
 }

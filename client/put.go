@@ -62,7 +62,7 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 		return e.checkRepeatedStore(id)
 	}
 	o := s.storeSettings(options)
-	e := &entity{doc: doc, isNew: true, expected: o.expected, metadata: Metadata{}}
+	e := &entity{doc: doc, isNew: true, expected: o.expected, metadata: Metadata{}, conventions: &s.store.config.Conventions}
 	if name := s.collectionName(doc, o); name != "" {
 		e.metadata[metaCollection] = name
 	}

@@ -17,6 +17,7 @@ type QueryOption interface{ applyQuery(*querySettings) }
 type querySettings struct {
 	body      queryBody
 	untracked bool
+	failIfStale bool
 	stats     *QueryStats
 	warnings  *[]string
 }
@@ -67,8 +68,24 @@ func Page(start, size int) QueryOption {
 // returns a [*StaleError].
 func WaitForNonStale(timeout time.Duration) QueryOption {
 	return queryOptionFunc(func(s *querySettings) {
-		s.body.WaitForNonStaleResults, s.body.WaitForNonStaleResultsTimeout = true, max(timeout.Milliseconds(), 1)
+		s.body.waitForIndex(max(timeout, time.Millisecond))
+		s.failIfStale = true
 	})
+}
+
+// AllowStale returns an option that makes a query use the index immediately, even if the index has
+// not processed the session's own writes yet.
+func AllowStale() QueryOption {
+	return queryOptionFunc(func(s *querySettings) {
+		s.body.waitForIndex(0)
+		s.failIfStale = false
+	})
+}
+
+// waitForIndex sets how long the server waits for a stale index. Zero means that it does not wait.
+func (b *queryBody) waitForIndex(timeout time.Duration) {
+	b.WaitForNonStaleResults = timeout > 0
+	b.WaitForNonStaleResultsTimeout = timeout.Milliseconds()
 }
 
 // QueryStats holds information about the execution of a query. See [Statistics]. SkippedResults is
@@ -135,9 +152,14 @@ func (e *StaleError) Error() string {
 // The query runs each time the iterator is used. All results come from one snapshot and are fetched
 // in one request; use [Stream] for large results. The session tracks the documents, but not
 // projections. The iteration ends after the first error.
+//
+// Indexes are updated in the background, so a query can miss recent writes of other sessions; see
+// [WaitForNonStale]. Once the session has saved something, its queries wait up to five seconds for
+// the index to process that. If the index needs longer, they return stale results, and
+// [QueryStats.IsStale] is true.
 func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryOption) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
-		settings := s.querySettings(rql, options)
+		settings := s.querySettings(ctx, rql, options)
 		results, err := s.query(ctx, settings)
 		if err != nil {
 			yield(nil, err)
@@ -167,12 +189,29 @@ func resultValue[T any](s *Session, d *rawDocument, untracked bool) (*T, error) 
 	return decodeAndTrack[T](s, d)
 }
 
-func (s *Session) querySettings(rql string, options []QueryOption) querySettings {
+func (s *Session) querySettings(ctx context.Context, rql string, options []QueryOption) querySettings {
 	settings := querySettings{body: queryBody{Query: rql}, untracked: s.options.Untracked}
+	if s.hasWritten || s.options.After != "" {
+		settings.body.waitForIndex(ownWritesWait(ctx))
+	}
 	for _, o := range options {
 		o.applyQuery(&settings)
 	}
 	return settings
+}
+
+// ownWritesWait returns how long a query waits for the index to process the session's writes. It
+// uses at most half of the time that ctx has left, so that a slow index cannot fail the query.
+func ownWritesWait(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		// Halving yields few distinct values, which keeps the cache key of the request stable.
+		wait := ownWritesWaitMax
+		for wait > time.Millisecond && wait > time.Until(deadline)/2 {
+			wait /= 2
+		}
+		return max(wait, time.Millisecond)
+	}
+	return ownWritesWaitMax
 }
 
 // query sends a query and returns its undecoded results.
@@ -197,7 +236,7 @@ func queryCall(settings querySettings) (*call, error) {
 	if err != nil {
 		return nil, &UsageError{"a parameter of the query", err.Error()}
 	}
-	return &call{method: http.MethodPost, path: "/queries", body: body, effect: readOnly, cacheable: true}, nil
+	return &call{method: http.MethodPost, path: "/queries", body: body, effect: readOnly, cacheable: true, rql: settings.body.Query}, nil
 }
 
 // storeStats parses the statistics and warnings in the response to a query, and stores them in the
@@ -231,7 +270,7 @@ func (s *Session) parseQueryResponse(settings querySettings, resp *response) ([]
 	if err != nil {
 		return nil, err
 	}
-	if wait := settings.body.WaitForNonStaleResultsTimeout; wait > 0 && stats.IsStale {
+	if wait := settings.body.WaitForNonStaleResultsTimeout; settings.failIfStale && stats.IsStale {
 		return nil, &StaleError{Index: stats.IndexName, Waited: time.Duration(wait) * time.Millisecond}
 	}
 	results, includes, err := parseResults(resp)
@@ -280,7 +319,7 @@ func First[T any](results iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
 // Count returns the number of results of a query, without fetching them.
 func Count(ctx context.Context, s *Session, rql string, options ...QueryOption) (int64, error) {
 	var stats QueryStats
-	settings := s.querySettings(rql, append(slices.Clip(options), Page(0, 0), Statistics(&stats)))
+	settings := s.querySettings(ctx, rql, append(slices.Clip(options), Page(0, 0), Statistics(&stats)))
 	_, err := s.query(ctx, settings)
 	return stats.TotalResults, err
 }

@@ -23,6 +23,7 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 	if err := s.store.ensureTopology(ctx); err != nil {
 		return nil, err
 	}
+	s.hasWritten = true
 	if c.effect == nonIdempotent {
 		s.store.assignWriteID(c)
 	}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-
-	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
 // A Session is a unit of work: a set of documents that are loaded, modified and saved together.
@@ -24,6 +22,7 @@ type Session struct {
 	pinnedNode string // URL of the node of the last write, the snapshot or the subscription batch
 	position   string // covers the session's writes; see Position
 	pending    pendingSave
+	hasWritten bool // the session has sent a write, whatever its outcome
 
 	transactionIndex int64 // Raft index of the last cluster-wide save
 
@@ -44,6 +43,7 @@ type entity struct {
 	changeVector string // empty if the document was never saved
 	isNew        bool   // the document was never saved
 	deleted      bool
+	conventions *Conventions
 	expected     *string // if not nil, overrides the change vector that a save expects
 
 	original         []byte // JSON as loaded or last saved, without @metadata; nil if isNew
@@ -177,7 +177,7 @@ func (s *Session) completedByServer(id string) bool {
 // setBaseline records the current state of e as the state on the server, against which changes are
 // detected. text is the JSON that the server has.
 func (e *entity) setBaseline(text []byte) error {
-	baseline, err := jsonedit.Marshal(e.doc)
+	baseline, err := e.conventions.marshal(e.doc)
 	if err != nil {
 		return &DecodeError{e.id, err}
 	}

@@ -255,8 +255,8 @@ func TestSession_RejectsInvalidUsage(t *testing.T) {
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	ctx := t.Context()
-	type idWithoutJSONTag struct {
-		ID string `rookery:"id"`
+	type numericID struct {
+		ID int `rookery:"id"`
 	}
 	ada := load[user](t, s, "users/1")
 	for name, err := range map[string]error{
@@ -265,7 +265,7 @@ func TestSession_RejectsInvalidUsage(t *testing.T) {
 		"second value for a tracked ID": s.Store(ctx, &user{}, "USERS/1"),
 		"second ID for a tracked value": s.Store(ctx, ada, "users/2"),
 		"no collection":                 s.Store(ctx, &map[string]any{}, ""),
-		"ID field without the json tag": s.Store(ctx, &idWithoutJSONTag{}, "x"),
+		"ID field that is not a string": s.Store(ctx, &numericID{}, "x"),
 		"a long id":                     s.Store(ctx, &user{}, string(make([]byte, 513))),
 		"an untracked value":            s.Delete(&user{}),
 		"no id":                         s.DeleteID(""),

@@ -25,7 +25,7 @@ func Stream[T any](ctx context.Context, s *Session, rql string, options ...Query
 			yield(nil, &UsageError{"Stream in a SnapshotSession", "use Query, or StreamStartingWith: a save checks what was read"})
 			return
 		}
-		settings := s.querySettings(rql, options)
+		settings := s.querySettings(ctx, rql, options)
 		c, err := queryCall(settings)
 		if err != nil {
 			yield(nil, err)

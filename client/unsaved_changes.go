@@ -95,7 +95,7 @@ func (e *entity) changed() (bool, error) {
 
 // marshal returns the current value and metadata of e as JSON.
 func (e *entity) marshal() (text, metadata []byte, err error) {
-	if text, err = jsonedit.Marshal(e.doc); err != nil {
+	if text, err = e.conventions.marshal(e.doc); err != nil {
 		return nil, nil, &DecodeError{e.id, err}
 	}
 	if metadata, err = e.metadata.marshalForSave(); err != nil {

@@ -65,6 +65,15 @@ func Count() Expression { return Expression{literal("count()")} }
 // Sum returns an expression for the sum of the field at path over a group.
 func Sum(path string) Expression { return Expression{functionCall("sum", quotedName(path))} }
 
+// Avg returns an expression for the average of the numbers at path over a group.
+func Avg(path string) Expression { return Expression{functionCall("avg", quotedName(path))} }
+
+// Min returns an expression for the lowest value at path in a group.
+func Min(path string) Expression { return Expression{functionCall("min", quotedName(path))} }
+
+// Max returns an expression for the highest value at path in a group.
+func Max(path string) Expression { return Expression{functionCall("max", quotedName(path))} }
+
 // functionCall returns a fragment that writes function, followed by its arguments in parentheses.
 func functionCall(function string, arguments ...fragment) fragment {
 	return func(w *writer) {

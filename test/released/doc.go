@@ -15,8 +15,8 @@
 //
 // The shape of a response is its JSON with a type name in place of each value (see responseShape).
 //
-// testdata also holds two programs that were written against a release (program and program.mjs),
-// and the inputs for recording the next release: data.txt, queries.txt, calls.txt and settings.txt.
+// Two programs were written against a release: program/testdata in Go, and testdata/program.mjs.
+// The inputs for recording the next release are data.txt, queries.txt, calls.txt and settings.txt.
 // To record a release, run
 //
 //	go run ./test/released/record NAME

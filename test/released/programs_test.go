@@ -160,7 +160,7 @@ func runWithServer(t *testing.T, dir, name string, args ...string) {
 }
 
 func TestReleased_GoProgramWorks(t *testing.T) {
-	runWithServer(t, ".", "go", "test", "-count=1", "./testdata/program")
+	runWithServer(t, ".", "go", "test", "-count=1", "./program/testdata")
 }
 
 // The program runs with versions 5 and 7 of RavenDB's official Node.js client, which test/e2e
