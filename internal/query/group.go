@@ -42,7 +42,7 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	for _, item := range s.Items {
 		switch v := item.Value.(type) {
 		case *rql.Call:
-			if v.Name == "count" || v.Name == "sum" {
+			if _, ok := t.aggregateKind(v); ok {
 				t.aggregateField(v)
 			}
 		case *rql.Path:
@@ -53,18 +53,46 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	}
 }
 
-// aggregateField returns the name that key(), count() or sum(field) has in a reduce result. It adds
-// a count or a sum to the index requirements.
+// aggregateKind returns the kind of aggregate that v computes, or false if v is not a call of a
+// built-in aggregate function. A declared function hides a built-in one.
+func (pl *planner) aggregateKind(v rql.Selected) (index.FieldKind, bool) {
+	c, ok := v.(*rql.Call)
+	if !ok || pl.findDeclaration(c) != nil {
+		return index.Plain, false
+	}
+	return index.AggregateKind(c.Name)
+}
+
+// aggregateArgument returns the field that a built-in aggregate other than count() reads.
+func aggregateArgument(c *rql.Call) *rql.Path {
+	path, _ := c.Args[0].(*rql.Path) // the parser accepts only a path
+	return path
+}
+
+// aggregateColumnName returns the default name of the column for a built-in aggregate. A sum is
+// named after its field, as clients expect.
+func (pl *planner) aggregateColumnName(kind index.FieldKind, c *rql.Call) string {
+	f := index.RequiredField{Kind: kind}
+	if kind != index.Count {
+		f.Path = pl.relativePath(aggregateArgument(c))
+	}
+	if kind == index.Sum {
+		return f.Path
+	}
+	return f.Name()
+}
+
+// aggregateField returns the name of key() or of an aggregate in a reduce result. It adds the
+// aggregate to the index requirements.
 func (t *translator) aggregateField(c *rql.Call) string {
+	kind, isAggregate := t.aggregateKind(c)
 	switch {
 	case !t.isGrouped():
 		t.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
-	case c.Name == "count":
-		return t.require(index.RequiredField{Kind: index.Count})
-	case c.Name == "sum":
-		if path, ok := c.Args[0].(*rql.Path); ok {
-			return t.require(index.RequiredField{Kind: index.Sum, Path: t.relativePath(path)})
-		}
+	case kind == index.Count:
+		return t.require(index.RequiredField{Kind: kind})
+	case isAggregate:
+		return t.require(index.RequiredField{Kind: kind, Path: t.relativePath(aggregateArgument(c))})
 	case len(t.requirements.GroupBy) > 1:
 		t.reject(c.Pos, "key() cannot be sorted or compared when there are several group by keys", "name one of the keys")
 	default:
@@ -73,8 +101,8 @@ func (t *translator) aggregateField(c *rql.Call) string {
 	return ""
 }
 
-// isAggregate reports whether the named field of a reduce result is a count or a sum.
-func (t *translator) isAggregate(name string) bool {
+// isCountOrSum reports whether the named field of a reduce result is a count or a sum.
+func (t *translator) isCountOrSum(name string) bool {
 	return t.isGrouped() && slices.ContainsFunc(t.requirements.Fields, func(f index.RequiredField) bool {
 		return (f.Kind == index.Count || f.Kind == index.Sum) && f.Name() == name
 	})
@@ -89,8 +117,10 @@ func (t *translator) groupField(p *rql.Path) string {
 			return k.Name()
 		}
 	}
-	if c, ok := t.aliases[path].(*rql.Call); ok && (c.Name == "count" || c.Name == "sum" || c.Name == "key") {
-		return t.aggregateField(c)
+	if c, ok := t.aliases[path].(*rql.Call); ok {
+		if _, isAggregate := t.aggregateKind(c); isAggregate || c.Name == "key" {
+			return t.aggregateField(c)
+		}
 	}
 	for _, f := range t.requirements.Fields {
 		if f.Kind == index.Sum && f.Path == path {
@@ -101,7 +131,7 @@ func (t *translator) groupField(p *rql.Path) string {
 		return t.require(index.RequiredField{Kind: index.Count})
 	}
 	t.reject(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()),
-		"with group by, you can use its keys, count() and sum(field)")
+		"with group by, you can use its keys, count(), sum(), avg(), min() and max()")
 	return ""
 }
 
@@ -114,17 +144,11 @@ func (t *translator) groupColumn(v rql.Selected) (value columnValue, name string
 		}
 		return groupValue{t.groupField(v)}, t.relativePath(v)
 	case *rql.Call:
-		switch v.Name {
-		case "key":
+		if v.Name == "key" {
 			return t.keyColumn()
-		case "count":
-			return groupValue{t.aggregateField(v)}, "Count"
-		case "sum":
-			value = groupValue{t.aggregateField(v)}
-			if path, ok := v.Args[0].(*rql.Path); ok {
-				name = t.relativePath(path)
-			}
-			return value, name
+		}
+		if kind, ok := t.aggregateKind(v); ok {
+			return groupValue{t.aggregateField(v)}, t.aggregateColumnName(kind, v)
 		}
 		if t.findDeclaration(v) != nil {
 			return t.callColumn(v)
@@ -133,7 +157,7 @@ func (t *translator) groupColumn(v rql.Selected) (value columnValue, name string
 	case rql.Value:
 		return t.constant(v), rql.FormatValue(v)
 	}
-	t.reject(v.Position(), "with group by, you cannot select document fields", "select keys, key(), count() and sum(field)")
+	t.reject(v.Position(), "with group by, you cannot select document fields", "select keys, key(), count(), sum(), avg(), min() and max()")
 	return nil, ""
 }
 

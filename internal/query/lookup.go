@@ -79,7 +79,7 @@ func (t *translator) operandField(v rql.Value) string {
 		case "id":
 			t.checkID(v)
 			return inverted.FieldID
-		case "key", "count", "sum":
+		case "key", "count", "sum", "avg", "min", "max":
 			return t.aggregateField(v)
 		}
 		t.reject(v.Pos, v.Name+"() cannot be the left side of a comparison", "it is a value: put it on the right side of the operator")

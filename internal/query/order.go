@@ -17,7 +17,7 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 		switch by := item.By.(type) {
 		case *rql.Path:
 			o.Field = t.indexField(by, index.Plain)
-			if item.As == rql.OrderDefault && t.isAggregate(o.Field) {
+			if item.As == rql.OrderDefault && t.isCountOrSum(o.Field) {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
@@ -57,7 +57,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 			o.Seed, _ = t.evalText(c.Args[0])
 		}
 		t.volatile = t.volatile || o.Seed == ""
-	case "key":
+	case "key", "avg", "min", "max":
 		o.Field = t.aggregateField(c)
 	case "count", "sum":
 		o.Field = t.aggregateField(c)

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"strconv"
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -64,10 +65,14 @@ func (pl *planner) evalCount(v rql.Value, fallback int) int {
 			return fallback
 		}
 		n, ok := value.Int64()
+		if value.Kind() == jsondoc.String { // Web applications pass on the parameters of their URLs.
+			digits, err := strconv.ParseUint(value.Str(), 10, 63)
+			n, ok = int64(digits), err == nil
+		}
 		if !ok || n < 0 {
 			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Reason: "is not a non-negative integer, as limit and offset require"})
 		}
-		return int(n)
+		return int(min(n, math.MaxInt))
 	}
 	return fallback
 }

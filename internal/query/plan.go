@@ -23,6 +23,7 @@ type Plan struct {
 	loads                []loadItem
 	filter               *filter
 	selection            *selection             // nil if rows are returned unchanged
+	totals []total // the aggregates of a query without group by
 	series               map[string]*seriesPlan // declared time series that scripts may call
 	readsCompareExchange bool                   // the query reads compare-exchange values
 	volatile             bool                   // the result depends on the time or on random numbers
@@ -72,7 +73,11 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
 		p.order = pl.planStoreOrder(q.OrderBy)
 	}
 	p.filter = pl.planFilter(q.Filter, q.FilterLimit)
-	if !hasSummaries(q.Select) {
+	switch {
+	case hasSummaries(q.Select):
+	case pl.selectsTotals(q):
+		p.totals, p.selection = pl.planTotals(q)
+	default:
 		p.selection = pl.planSelect(q.Select)
 	}
 	p.includes = pl.planIncludes(q.Include)

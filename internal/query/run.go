@@ -33,7 +33,7 @@ type Result struct {
 	explanations   []keyedTexts
 	clauses        []scoreClause // the scoring clauses of the condition, if explanations are requested
 	storedRowNames []string      // cached result of storedRowFields
-	summaries      [][]byte      // the rows of a facet or suggestion query
+	summaries      [][]byte      // the rows of a query for facets, suggestions or totals
 	plan           *Plan
 	ctx            context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
 	tx             storage.Tx
@@ -94,7 +94,10 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	if err := r.compileSelection(); err != nil {
 		return nil, err
 	}
-	return r, r.applyFilter()
+	if err := r.applyFilter(); err != nil || p.totals == nil || page.Entries {
+		return r, err
+	}
+	return r, r.computeTotals()
 }
 
 // MatchesOnPage returns the number of matches on the requested page.

@@ -22,7 +22,7 @@ func (e *AnalyzerError) Kind() fault.Kind { return fault.Invalid }
 func (e *AnalyzerError) Unwrap() error { return e.Cause }
 
 func (e *AnalyzerError) Error() string {
-	return fmt.Sprintf("analyzer %q cannot be made: %v", e.Name, e.Cause)
+	return fmt.Sprintf("invalid analyzer %q: %v", e.Name, e.Cause)
 }
 
 // CheckAnalyzer returns an *AnalyzerError if code cannot be registered as an analyzer with the

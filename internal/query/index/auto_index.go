@@ -83,7 +83,7 @@ func (f RequiredField) displayName() string {
 	if f.Kind == Sum {
 		return f.Path
 	}
-	if f.Kind == Exact || f.Kind == Search || f.Kind == Point || f.Kind == WKT {
+	if f.Kind != Plain {
 		return strings.ToUpper(name[:1]) + name[1:]
 	}
 	return name

@@ -55,7 +55,7 @@ func (a *AutoDefinition) JSON() []byte {
 	}
 	for _, f := range a.Requirements.Fields {
 		name := f.Path
-		if f.Kind == Point || f.Kind == WKT || f.Kind == Count {
+		if f.Kind == Point || f.Kind == WKT || f.Kind == Count || f.Kind.needsRows() {
 			name = f.Name()
 		}
 		field := out.MapFields[name]
@@ -95,7 +95,7 @@ func newAutoFieldJSON() *autoFieldJSON {
 func (f *autoFieldJSON) merge(required RequiredField) {
 	f.Suggestions = f.Suggestions || required.Suggestions
 	switch required.Kind {
-	case Plain:
+	case Plain, Avg, Min, Max:
 	case Exact:
 		f.addIndexing("Exact")
 	case Search:
@@ -134,6 +134,10 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 		if f == nil {
 			continue
 		}
+		if aggregate, ok := in.parseAggregate(path); ok {
+			req.Fields = append(req.Fields, aggregate)
+			continue
+		}
 		fields, reason := f.fields(path)
 		if reason != "" {
 			return nil, &DefinitionError{Name: in.Name, Reason: "field " + path + ": " + reason}
@@ -154,6 +158,18 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 		return nil, &DefinitionError{Name: in.Name, Reason: "it has no field"}
 	}
 	return a, nil
+}
+
+// parseAggregate returns the average, minimum or maximum that a name in MapFields denotes. Clients
+// know no Aggregation for these, so only the name identifies them, as in "max(Freight)".
+func (in *autoDefinitionJSON) parseAggregate(name string) (RequiredField, bool) {
+	if len(in.GroupByFields) == 0 || in.MapFields[name].Aggregation == "Sum" {
+		return RequiredField{}, false
+	}
+	function, rest, _ := strings.Cut(name, "(")
+	path, closed := strings.CutSuffix(rest, ")")
+	kind, _ := AggregateKind(function)
+	return RequiredField{Kind: kind, Path: path}, closed && kind.needsRows()
 }
 
 // fields converts the JSON field with the given name to required fields. If the field is invalid,

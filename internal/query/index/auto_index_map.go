@@ -82,7 +82,7 @@ func autoFieldOptions(req Requirements) map[string]entry.Options {
 			options[f.Name()] = entry.Options{Suggestions: f.Suggestions}
 		case Point, WKT:
 			options[f.Name()] = entry.Options{Spatial: &entry.Spatial{}}
-		case Count, Sum:
+		case Count, Sum, Avg, Min, Max:
 		}
 	}
 	return options

@@ -74,7 +74,7 @@ func drawRequirements(t *rapid.T) Requirements {
 		f.Kind = rapid.SampledFrom([]FieldKind{Plain, Exact, Search, Point, WKT}).Draw(t, "kind")
 		switch {
 		case req.GroupBy != nil:
-			f.Kind, f.Suggestions = Sum, false
+			f.Kind, f.Suggestions = rapid.SampledFrom([]FieldKind{Sum, Avg, Min, Max}).Draw(t, "aggregate"), false
 		case f.Kind == Point:
 			f.Longitude, f.Suggestions = "L", false
 		case f.Kind != Plain:
@@ -140,4 +140,17 @@ func TestAutoDefinition_JSONRoundTrip(t *testing.T) {
 			t.Fatalf("%s\n%s", want.JSON(), diff)
 		}
 	})
+}
+
+// An older build stores only totals for a definition with a maximum, under the tag 'a'.
+func TestParseSpec_RejectsAggregatesThatAnOlderBuildIgnored(t *testing.T) {
+	sp := spec{automatic: newAutoDefinition(Requirements{GroupBy: []GroupKey{{Path: "K"}}, Fields: []RequiredField{{Kind: Max, Path: "N"}}})}
+	stored := sp.json()
+	if got, err := parseSpec(stored); err != nil || got.fingerprint() != sp.fingerprint() {
+		t.Errorf("got %+v, %v; want %+v", got.automatic, err, sp.automatic)
+	}
+	stored[0] = 'a'
+	if _, err := parseSpec(stored); err == nil {
+		t.Error("parseSpec accepted the tag 'a'")
+	}
 }

@@ -122,9 +122,10 @@ func (s *reduceSink) buildEntries(result jsondoc.Doc) []entry.Entry {
 	return s.entries[:]
 }
 
-// compileAutoMapReduce compiles an auto-index that groups documents and computes counts and sums.
+// compileAutoMapReduce compiles an auto-index that groups documents and computes aggregates.
 func (p *program) compileAutoMapReduce(req Requirements) {
 	def := reduce.Totals{}
+	var aggregates []reduce.Aggregate
 	p.options, p.aliases = autoFieldOptions(req), map[string][]string{}
 	m := &autoReduceMap{collection: req.Collection}
 	for _, k := range req.GroupBy {
@@ -137,6 +138,9 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 			def.Count = f.Name()
 		case Sum:
 			def.Sums = append(def.Sums, reduce.Sum{Name: f.Name(), Path: f.Path})
+			fallthrough
+		case Avg, Min, Max:
+			aggregates = append(aggregates, reduce.Aggregate{Op: f.Kind.Operator(), Name: f.Name(), Path: f.Path})
 		case Plain, Exact, Search, Point, WKT: // a group by key that is also indexed in another way
 			if f.Name() != f.Path {
 				p.aliases[f.Path] = append(p.aliases[f.Path], f.Name())
@@ -144,12 +148,18 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 		}
 		m.add(f.Name(), f.Path)
 	}
-	p.fields, p.totals = m.names, &def
-	p.newGroupWriter = func() groupWriter { return autoGroupWriter{reduce.NewTotalsWriter(def)} }
+	p.fields = m.names
 	p.add(m)
+	if req.needsRows() {
+		def := reduce.Aggregates{Keys: def.Keys, Count: def.Count, Fields: aggregates}
+		p.newGroupWriter = func() groupWriter { return aggregatesGroupWriter{reduce.NewAggregatesWriter(def)} }
+		return
+	}
+	p.totals = &def
+	p.newGroupWriter = func() groupWriter { return totalsGroupWriter{reduce.NewTotalsWriter(def)} }
 }
 
-// autoReduceMap is the map of an auto map-reduce index. The reduce.TotalsWriter reads the document
+// autoReduceMap is the map of an auto map-reduce index. The groupWriter reads the document
 // itself, so the map only supplies the metadata, if any path needs it.
 type autoReduceMap struct {
 	collection    string
@@ -178,15 +188,26 @@ func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.Map
 	return m.entries[:], err
 }
 
-// autoGroupWriter is the groupWriter of an auto-index.
-type autoGroupWriter struct{ *reduce.TotalsWriter }
-
-func (g autoGroupWriter) put(_ context.Context, item entry.Item, entries []entry.Entry) (int, error) {
-	var meta jsondoc.Value
-	if len(entries) > 0 {
-		meta = entries[0].Fields[0].Value
+// mappedMetadata returns the metadata in the result of autoReduceMap.Map, if any.
+func mappedMetadata(entries []entry.Entry) jsondoc.Value {
+	if len(entries) == 0 {
+		return jsondoc.Value{}
 	}
-	return g.Put(foldName(item.ID), item.Value, meta)
+	return entries[0].Fields[0].Value
+}
+
+// totalsGroupWriter is the groupWriter of an auto-index with only counts and sums.
+type totalsGroupWriter struct{ *reduce.TotalsWriter }
+
+func (g totalsGroupWriter) put(_ context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	return g.Put(foldName(item.ID), item.Value, mappedMetadata(entries))
+}
+
+// aggregatesGroupWriter is the groupWriter of an auto-index with other aggregates.
+type aggregatesGroupWriter struct{ *reduce.AggregatesWriter }
+
+func (g aggregatesGroupWriter) put(ctx context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	return g.PutDocument(ctx, foldName(item.ID), item.Value, mappedMetadata(entries))
 }
 
 // staticGroupWriter is the groupWriter of a static index with a reduce.

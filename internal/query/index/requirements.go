@@ -1,5 +1,11 @@
 package index
 
+import (
+"slices"
+
+"github.com/rookerydb/rookery/internal/query/index/reduce"
+)
+
 // Requirements describes what a query needs from an index when the server chooses the index: either
 // an existing auto-index that covers it, or a new one.
 //
@@ -26,7 +32,38 @@ const (
 	WKT   // a location or shape, as a WKT string
 	Count // the number of documents in a group; has no path
 	Sum   // the sum of the numbers at Path in a group
+	Avg // their average
+	Min // the lowest number or string at Path in a group
+	Max // the highest
 )
+
+// AggregateKind returns the kind of field for an RQL function, or false if it is not an aggregate.
+func AggregateKind(function string) (FieldKind, bool) {
+	for kind := Count; kind <= Max; kind++ {
+		if kind.function() == function {
+			return kind, true
+		}
+	}
+	return Plain, false
+}
+
+// function returns the RQL function of an aggregate.
+func (k FieldKind) function() string {
+	return [...]string{Count: "count", Sum: "sum", Avg: "avg", Min: "min", Max: "max"}[k]
+}
+
+// Operator returns the operator for Sum, Avg, Min or Max.
+func (k FieldKind) Operator() reduce.Operator {
+	return [...]reduce.Operator{Sum: reduce.OpSum, Avg: reduce.OpAvg, Min: reduce.OpMin, Max: reduce.OpMax}[k]
+}
+
+// needsRows reports whether an index with such a field must store the rows of its groups, rather
+// than only their totals; see ADR 0116.
+func (k FieldKind) needsRows() bool { return k == Avg || k == Min || k == Max }
+
+func (r Requirements) needsRows() bool {
+	return slices.ContainsFunc(r.Fields, func(f RequiredField) bool { return f.Kind.needsRows() })
+}
 
 // RequiredField is an index field that a query uses.
 type RequiredField struct {
@@ -56,10 +93,10 @@ func (f RequiredField) Name() string {
 		return "spatial.wkt(" + f.Path + ")"
 	case Count:
 		return "Count"
-	case Sum:
+	case Sum, Avg, Min, Max:
 		// The path alone would not be a unique name: the same path may also be a group by key,
 		// whose field is named after the path.
-		return "sum(" + f.Path + ")"
+		return f.Kind.function() + "(" + f.Path + ")"
 	default:
 		return f.Path
 	}
@@ -69,6 +106,9 @@ func (f RequiredField) Name() string {
 func (k GroupKey) Name() string {
 	if k.Array {
 		return "array(" + k.Path + ")"
+	}
+	if k.Path == (RequiredField{Kind: Count}).Name() { // every group has a count with this name
+		return "key(" + k.Path + ")"
 	}
 	return k.Path
 }

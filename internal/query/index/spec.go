@@ -68,7 +68,8 @@ func (s spec) lockMode() LockMode {
 }
 
 // json returns the stored form of the spec: a tag byte followed by JSON. The tag is 'a' for an
-// auto-index, 's' for a static index, and 'c' for a static index with custom analyzers.
+// auto-index, 'r' for an auto-index that stores the rows of its groups, 's' for a static index, and
+// 'c' for a static index with custom analyzers.
 func (s spec) json() []byte {
 	switch {
 	case s.analyzers != "":
@@ -79,6 +80,8 @@ func (s spec) json() []byte {
 		return append([]byte{'c'}, text...)
 	case s.static != nil:
 		return append([]byte{'s'}, s.static.JSON()...)
+	case s.automatic.Requirements.needsRows():
+		return append([]byte{'r'}, s.automatic.JSON()...)
 	}
 	return append([]byte{'a'}, s.automatic.JSON()...)
 }
@@ -97,8 +100,11 @@ func parseSpec(text []byte) (s spec, err error) {
 		}
 	case len(text) > 0 && text[0] == 's':
 		s.static, err = ParseDefinition(text[1:])
-	case len(text) > 0 && text[0] == 'a':
+	case len(text) > 0 && (text[0] == 'a' || text[0] == 'r'):
 		s.automatic, err = ParseAutoDefinition(text[1:])
+		if err == nil && s.automatic.Requirements.needsRows() != (text[0] == 'r') {
+			err = &CorruptError{What: "definition", Reason: "an older version has built the index without some of its aggregates"}
+		}
 	default:
 		err = &CorruptError{What: "definition", Reason: "its kind is unknown"}
 	}

@@ -10,6 +10,7 @@ type signature uint8
 
 const (
 	noArgs signature = iota
+	optionalStar // count(*) is the same as count()
 	optionalAlias
 	optionalValue
 	onePath
@@ -35,7 +36,7 @@ type valueFunction struct {
 // The other fields provide the hint in the error for an unknown function. otherNames lists
 // functions that are also allowed in that part but are parsed elsewhere; they are candidates for
 // spelling corrections. foreignHints says what to write in place of functions that users know from
-// SQL or from the clients, such as lower or avg. defaultHint is used when no other hint applies.
+// SQL or from the clients, such as lower or average. defaultHint is used when no other hint applies.
 type functionSet struct {
 	functions    []valueFunction
 	otherNames   []string
@@ -50,8 +51,11 @@ var (
 		[]valueFunction{
 			{"id", optionalAlias},
 			{"key", noArgs},
-			{"count", noArgs},
+			{"count", optionalStar},
 			{"sum", onePath},
+{"avg", onePath},
+{"min", onePath},
+{"max", onePath},
 			{"cmpxchg", oneValue},
 			{"now", noArgs},
 			{"today", noArgs},
@@ -65,8 +69,11 @@ var (
 		{"score", noArgs},
 		{"random", optionalValue},
 		{"custom", pathAndValue},
-		{"count", noArgs},
+		{"count", optionalStar},
 		{"sum", onePath},
+{"avg", onePath},
+{"min", onePath},
+{"max", onePath},
 		{"key", noArgs},
 		{"spatial.distance", distanceArgs},
 	}, defaultHint: "order by uses stored field values; compute other values in an index"}
@@ -74,8 +81,11 @@ var (
 		[]valueFunction{
 			{"id", optionalAlias},
 			{"key", noArgs},
-			{"count", noArgs},
+			{"count", optionalStar},
 			{"sum", onePath},
+{"avg", onePath},
+{"min", onePath},
+{"max", onePath},
 			{"counter", counterArgs},
 			{"cmpxchg", oneValue},
 			{"suggest", suggestArgs},
@@ -187,6 +197,8 @@ func (p *parser) declaredArgs() []Value {
 // callArgs parses the arguments that sig describes, up to the closing parenthesis.
 func (p *parser) callArgs(sig signature) []Value {
 	switch sig {
+	case optionalStar:
+		p.accept(tokenStar)
 	case optionalAlias:
 		if p.tok.kind == tokenIdent {
 			return []Value{p.path()}

@@ -35,7 +35,7 @@ var (
 	}
 	// selectFunctionHints applies to an unknown function in the select clause.
 	selectFunctionHints = hintTable{
-		{"min max avg average", "groups have count() and sum(field); use a map-reduce index for other aggregates"},
+		{"average mean", "write avg(field)"},
 	}
 )
 

@@ -125,7 +125,7 @@ func (p *parser) checkSubscriptionSelect(s *Select) {
 		case *Facet:
 			p.reject(v.Pos, "facet()", aggregateHint)
 		case *Call:
-			if p.findDeclaration(v.Name) == nil && (v.Name == "suggest" || v.Name == "count" || v.Name == "sum" || v.Name == "key") {
+			if p.findDeclaration(v.Name) == nil && slices.Contains([]string{"suggest", "key", "count", "sum", "avg", "min", "max"}, v.Name) {
 				p.reject(v.Pos, v.Name+"()", aggregateHint)
 			}
 		}

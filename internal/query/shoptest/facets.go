@@ -173,7 +173,7 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 		}
 		for _, path := range aggregatedFields {
 			v := maps.Clone(base)
-			aggregate(v, b.docs, path)
+			aggregateFacet(v, b.docs, path)
 			values = append(values, v)
 		}
 	}
@@ -187,9 +187,9 @@ func facetResult(name string, buckets []bucket, aggregatedFields []string, optio
 	}
 }
 
-// aggregate sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the numbers
-// at path in docs.
-func aggregate(v object, docs []document, path string) {
+// aggregateFacet sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the
+// numbers at path in docs.
+func aggregateFacet(v object, docs []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)
 	for _, d := range docs {

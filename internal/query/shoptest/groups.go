@@ -2,7 +2,6 @@ package shoptest
 
 import (
 	"encoding/json"
-	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,8 +13,8 @@ import (
 type group struct {
 	keys  []any
 	count int
-	// sums holds one total for each of summedFields.
-	sums []*big.Rat
+	// values holds the values of each of aggregatedFields.
+	values [][]any
 }
 
 // groupKey is a key in a "group by" clause. path is relative to an order, or to one of its lines if
@@ -43,13 +42,6 @@ var groupKeys = []groupKey{
 // needs a separate auto-index for each combination.
 var groupings = [][]int{{0}, {1}, {3}, {6}, {7}, {3, 4}, {0, 2}, {5, 3}}
 
-// summedFields lists the fields that group queries sum. text is the field as written in the query.
-// path is relative to an order, or to one of its lines if the entry's "lines" flag is set.
-var summedFields = []struct {
-	text, path string
-	lines      bool
-}{{"o.Freight", "Freight", false}, {"o.Lines[].N", "N", true}}
-
 // drawGroupQuery draws a query with group by.
 func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 	var keys []groupKey
@@ -61,12 +53,10 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 	groups := groupOrders(s.orders(), keys)
 	count := field[group]{"count()", func(g group) []any { return []any{json.Number(strconv.Itoa(g.count))} }, []string{"1", "2", "3"}, nil}
 	fields := []field[group]{count}
-	for i, sum := range summedFields {
-		fields = append(fields, field[group]{
-			"sum(" + sum.text + ")", func(g group) []any { return []any{toJSONNumber(g.sums[i])} }, numbers[:11], nil,
-		})
+	selected := drawAggregates(t)
+	for _, a := range selected {
+		fields = append(fields, field[group]{a.text(), func(g group) []any { return []any{a.eval(g)} }, numbers[:11], nil})
 	}
-	aggregateCount := len(fields)
 	for i, k := range keys {
 		if !k.wholeArray {
 			fields = append(fields, field[group]{
@@ -82,18 +72,14 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 	var orderings []ordering[group]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		i := rapid.IntRange(0, len(fields)-1).Draw(t, "by")
-		o := drawOrdering(t, fields[i])
-		// Aggregates sort as numbers unless the query specifies a type.
-		if i < aggregateCount && !strings.Contains(o.text, " as ") {
-			o.key = func(g group) sortKey { return typedSortKey(fields[i].values(g), true, false) }
-		}
-		orderings = append(orderings, o)
+		orderings = append(orderings, drawOrdering(t, fields[i]))
 	}
 	orderBy, sortKeys := drawOrderBy(t, orderings)
-	q := Query{Text: text + orderBy + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
+	q := Query{Text: text + orderBy + " select key() as K, " + aggregateColumns(selected)}
 	q.drawPage(t)
 	for _, g := range groups {
-		projection := object{"K": g.keys[0], "N": json.Number(strconv.Itoa(g.count)), "F": toJSONNumber(g.sums[0]), "L": toJSONNumber(g.sums[1])}
+		projection := evalAggregates(selected, g)
+		projection["K"] = g.keys[0]
 		if len(keys) > 1 {
 			keyObject := object{}
 			for i, k := range keys {
@@ -116,19 +102,15 @@ func groupOrders(orders []document, keys []groupKey) (groups []group) {
 		if !ok {
 			i = len(groups)
 			indexOf[name] = i
-			groups = append(groups, group{keys: keys, sums: []*big.Rat{new(big.Rat), new(big.Rat)}})
+			groups = append(groups, group{keys: keys, values: make([][]any, len(aggregatedFields))})
 		}
 		groups[i].count++
-		for k, sum := range summedFields {
-			values := valuesAt(d.body, sum.path)
-			if sum.lines {
-				values = valuesAt(line, sum.path)
+		for k, f := range aggregatedFields {
+			values := valuesAt(d.body, f.path)
+			if f.perLine {
+				values = valuesAt(line, f.path)
 			}
-			for _, v := range values {
-				if n := toRat(v); n != nil {
-					groups[i].sums[k].Add(groups[i].sums[k], n)
-				}
-			}
+			groups[i].values[k] = append(groups[i].values[k], values...)
 		}
 	}
 	byLine := slices.ContainsFunc(keys, func(k groupKey) bool { return k.perLine })

@@ -173,7 +173,8 @@ const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Fre
 // DrawQuery draws a query with its expected results.
 func (s *Shop) DrawQuery(t *rapid.T) Query {
 	kinds := []func(*rapid.T) Query{
-		s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawFacetQuery, s.drawSpatialQuery,
+		s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawTotalsQuery,
+s.drawFacetQuery, s.drawSpatialQuery,
 	}
 	if len(s.definitions) > 0 {
 		kinds = append(kinds, s.drawIndexQuery, s.drawIndexQuery, s.drawIndexQuery)

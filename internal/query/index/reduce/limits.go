@@ -2,7 +2,7 @@ package reduce
 
 // Limits on the cost of one document and one group.
 const (
-	// rowsMax limits the rows that a TotalsWriter produces from one document. If the paths of two
+	// rowsMax limits the rows that a rowExpander produces from one document. If the paths of two
 	// keys pass through different arrays, there is a row for every pair of their items. Two arrays
 	// of 1,000 items almost reach the limit, and processing such a document takes a second.
 	rowsMax = 1 << 20

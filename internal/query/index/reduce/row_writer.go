@@ -33,8 +33,13 @@ func NewRowWriter(f Function) *RowWriter {
 // Rows of one document with the same key are reduced immediately. If the reduce function fails, Put
 // returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
+	return w.replaceRowsOf(ctx, id, func() error { return w.putRows(rows) })
+}
+
+// replaceRowsOf replaces the rows of a document with the rows that addRows buffers.
+func (w *RowWriter) replaceRowsOf(ctx context.Context, id string, addRows func() error) error {
 	firstRow := len(w.rows)
-	err := w.putRows(rows)
+	err := addRows()
 	if err == nil && len(w.rows) > firstRow+1 {
 		err = w.combineRows(ctx, firstRow)
 	}
@@ -46,8 +51,7 @@ func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) erro
 	return nil
 }
 
-// putRows encodes rows, finds their groups, and appends them to w.rows. For the size of the batch,
-// it estimates an overhead of 32 bytes per row.
+// putRows encodes rows, finds their groups, and appends them to w.rows.
 func (w *RowWriter) putRows(rows []entry.Entry) error {
 	for _, e := range rows {
 		data, err := w.encodeEntry(e)
@@ -61,8 +65,7 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 		for _, v := range w.keyValues {
 			w.encodedKey = AppendKey(w.encodedKey, v)
 		}
-		w.rows = append(w.rows, row{group: w.groups.indexByKey(w.encodedKey), data: data})
-		w.batchBytes += len(data) + 32
+		w.addRow(w.encodedKey, data)
 	}
 	return nil
 }

@@ -119,24 +119,20 @@ func appendTotals(dst []byte, count int64, sums []decimal) []byte {
 
 // render builds the result of a group. The result is valid until the next call.
 func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (jsondoc.Doc, error) {
-	text, separator := t.text[:0], byte('{')
-	appendName := func(s string) {
-		text = append(jsondoc.AppendString(append(text, separator), s), ':')
-		separator = ','
-	}
+	text := append(t.text[:0], '{')
 	for _, k := range t.def.Keys {
-		appendName(k.Name)
+		text = appendFieldName(text, k.Name)
 		var err error
 		if text, key, err = appendKeyText(text, key); err != nil {
 			return nil, err
 		}
 	}
 	if t.def.Count != "" {
-		appendName(t.def.Count)
+		text = appendFieldName(text, t.def.Count)
 		text = strconv.AppendInt(text, count, 10)
 	}
 	for i, s := range t.def.Sums {
-		appendName(s.Name)
+		text = appendFieldName(text, s.Name)
 		text = sums[i].appendText(text)
 	}
 	t.text = append(text, '}')

@@ -96,6 +96,13 @@ func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, onChange func(C
 	return w.store.groups.Put(idCountersKey[:], appendIDCounters(nil, w.store.counters))
 }
 
+// addRow buffers a row, whose data must be in w.data. For the size of the batch, it estimates an
+// overhead of 32 bytes per row.
+func (w *Writer) addRow(groupKey, data []byte) {
+	w.rows = append(w.rows, row{group: w.groups.indexByKey(groupKey), data: data})
+	w.batchBytes += len(data) + 32
+}
+
 // addDocument buffers a document whose rows are w.rows[from:]. For the size of the batch, it
 // estimates an overhead of 64 bytes per document.
 func (w *Writer) addDocument(id string, from int) {

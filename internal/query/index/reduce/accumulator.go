@@ -1,0 +1,131 @@
+package reduce
+
+import (
+	"bytes"
+	"cmp"
+	"math/big"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
+)
+
+// Operator is an aggregate function over the values of a field.
+type Operator uint8
+
+// OpSum and OpAvg use only numbers. OpMin and OpMax also use strings, which sort after all numbers.
+// Other values are ignored.
+const (
+	OpSum Operator = iota
+	OpAvg
+	OpMin
+	OpMax
+)
+
+// Accumulator computes one aggregate. Its result does not depend on the order of the values.
+type Accumulator struct {
+	Op Operator
+
+	count    int64   // the values that were used
+	number   decimal // their sum, or the extreme value unless isString is set
+	isString bool
+	text     []byte // the extreme string
+	sortKey  []byte // the form in which text is compared
+}
+
+// Add adds v, or all its items if it is an array. It does not retain v.
+func (a *Accumulator) Add(v jsondoc.Value) {
+	isExtreme := a.Op == OpMin || a.Op == OpMax
+	switch kind := v.Kind(); {
+	case kind == jsondoc.Array:
+		for item := range v.Items() {
+			a.Add(item)
+		}
+	case kind == jsondoc.Number && isExtreme:
+		a.offerNumber(parseDecimal(v.Raw()))
+	case kind == jsondoc.Number:
+		a.addPartialSum(v, 1)
+	case kind == jsondoc.String && isExtreme:
+		a.offerString(v.Bytes(nil))
+	}
+}
+
+// addPartialSum adds the sum of count numbers.
+func (a *Accumulator) addPartialSum(sum jsondoc.Value, count int64) {
+	a.number = a.number.add(parseDecimal(sum.Raw()))
+	a.count += count
+}
+
+func (a *Accumulator) offerNumber(n decimal) {
+	order := -1
+	if !a.isString {
+		order = n.compare(a.number)
+	}
+	if a.isNewExtreme(order) {
+		a.number, a.isString = n, false
+	}
+	a.count++
+}
+
+// offerString compares strings as an order by clause does: case-insensitively, and times in UTC.
+// Their bytes break ties.
+func (a *Accumulator) offerString(text []byte) {
+	var buf [timestamp.TextBytes]byte
+	sortKey, isTime := timestamp.AppendCanonical(buf[:0], text)
+	if !isTime {
+		sortKey = text
+	}
+	sortKey = bytes.ToLower(sortKey)
+	order := 1
+	if a.isString {
+		order = cmp.Or(bytes.Compare(sortKey, a.sortKey), bytes.Compare(text, a.text))
+	}
+	if a.isNewExtreme(order) {
+		a.text = append(a.text[:0], text...)
+		a.sortKey, a.isString = sortKey, true
+	}
+	a.count++
+}
+
+// isNewExtreme reports whether a value replaces the current extreme, given its order relative to
+// that extreme.
+func (a *Accumulator) isNewExtreme(order int) bool {
+	return a.count == 0 || a.Op == OpMin && order < 0 || a.Op == OpMax && order > 0
+}
+
+// AppendJSON appends the result. Without any usable value, a sum is 0 and the others are null. An
+// average is the float64 nearest to the exact quotient.
+func (a *Accumulator) AppendJSON(dst []byte) []byte {
+	switch {
+	case a.count == 0 && a.Op != OpSum:
+		return append(dst, "null"...)
+	case a.isString:
+		return jsondoc.AppendString(dst, string(a.text))
+	case a.Op == OpAvg:
+		var buf [numberBytes]byte
+		return parseDecimal(strconv.AppendFloat(buf[:0], a.number.divide(a.count), 'e', -1, 64)).appendText(dst)
+	}
+	return a.number.appendText(dst)
+}
+
+// compare returns -1, 0 or 1 as d is less than, equal to or greater than other.
+func (d decimal) compare(other decimal) int {
+	difference := d.add(other.negate())
+	if difference.wide != nil {
+		return difference.wide.Sign()
+	}
+	return cmp.Compare(difference.digits, 0)
+}
+
+// divide returns the float64 nearest to d / n. n must be positive.
+func (d decimal) divide(n int64) float64 {
+	// A floating-point division rounds correctly if both operands are exact.
+	const exactMax = 1 << 53
+	if scale := int(-d.exponent); d.wide == nil && scale >= 0 && scale < len(powersOfTen) &&
+		magnitude(d.digits) <= exactMax && n <= exactMax/powersOfTen[scale] {
+		return float64(d.digits) / float64(n*powersOfTen[scale])
+	}
+	exact, _ := new(big.Rat).SetString(d.bigDigits().String() + "e" + strconv.Itoa(int(d.exponent)))
+	quotient, _ := exact.Quo(exact, big.NewRat(n, 1)).Float64()
+	return quotient
+}
