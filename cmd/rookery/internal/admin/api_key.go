@@ -33,9 +33,9 @@ func newAPIKeyCommand() *cobra.Command {
 	cmd.AddCommand(
 		newAPIKeyCreateCommand(),
 		cli.Requires(access.Operate, "GET /admin/api-keys",
-			&cobra.Command{
+			cli.WithOutput(&cobra.Command{
 				Use: "list URL", Short: "List the API keys, and when each was last used", Args: cobra.ExactArgs(1), RunE: listAPIKeys,
-			}),
+			})),
 		newAPIKeyEditCommand(),
 		cli.Requires(access.Operate, "DELETE /admin/api-keys",
 			&cobra.Command{
@@ -182,6 +182,9 @@ func listAPIKeys(cmd *cobra.Command, args []string) error {
 	keys, err := getAPIKeys(cmd, args[0])
 	if err != nil {
 		return err
+	}
+	if !wantsCredentialTable(cmd) {
+		return showCredentials(cmd, keys)
 	}
 	formatOrNever := func(t time.Time) string {
 		if t.IsZero() {

@@ -52,7 +52,7 @@ func newCertCommand() *cobra.Command {
 			newCertPermissionsCommand("edit URL THUMBPRINT",
 				"Change the name, the clearance or the database access of a certificate", editCertificate)),
 		cli.Requires(access.Operate, "GET /admin/certificates",
-			&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates}),
+			cli.WithOutput(&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates})),
 		cli.Requires(access.Operate, "DELETE /admin/certificates", &cobra.Command{
 			Use: "revoke URL THUMBPRINT", Short: "Delete a certificate, and end its open streams", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -198,6 +198,9 @@ func listCertificates(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if !wantsCredentialTable(cmd) {
+		return showCredentials(cmd, certificates)
+	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Thumbprint\tName\tExpires\tClearance\tAccess")
 	for _, c := range certificates {
@@ -209,6 +212,21 @@ func listCertificates(cmd *cobra.Command, args []string) error {
 			c.SecurityClearance, strings.Join(levels, ","))
 	}
 	return table.Flush()
+}
+
+// wantsCredentialTable reports whether certificates or API keys are listed as a table. Unlike in
+// other commands, that is the default for a pipe too, because existing scripts read the table.
+func wantsCredentialTable(cmd *cobra.Command) bool {
+	format := cmd.Flag("output").Value.String()
+	return format == "" || format == "table"
+}
+
+func showCredentials[T certificate | apiKey](cmd *cobra.Command, credentials []T) error {
+	rows := make([]any, len(credentials))
+	for i := range credentials {
+		rows[i] = credentials[i]
+	}
+	return cli.Show(cmd, rows)
 }
 
 func getCertificates(cmd *cobra.Command, address string) ([]certificate, error) {

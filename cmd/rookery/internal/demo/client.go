@@ -105,6 +105,9 @@ func (d *clusterDemo) openStore(ctx context.Context) (*client.Store, error) {
 // Raft.
 type heartbeat struct{ Number int }
 
+// heartbeatCollection starts with "@", so that the Studio does not choose it for sample queries.
+const heartbeatCollection = "@heartbeats"
+
 // writeLoop saves one document per writeInterval until ctx is canceled. It then prints the
 // statistics and closes store.
 func (d *clusterDemo) writeLoop(ctx context.Context, store *client.Store) {
@@ -133,7 +136,7 @@ func saveHeartbeat(ctx context.Context, store *client.Store, n int) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	s := store.Session()
-	if err := s.Store(ctx, &heartbeat{n}, fmt.Sprint("heartbeats/", n), client.InCollection("Heartbeats")); err != nil {
+	if err := s.Store(ctx, &heartbeat{n}, fmt.Sprint("heartbeats/", n), client.InCollection(heartbeatCollection)); err != nil {
 		return err
 	}
 	return s.SaveChanges(ctx)

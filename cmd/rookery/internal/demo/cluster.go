@@ -186,7 +186,7 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 	}
 	fmt.Fprintf(d.out, "%d nodes now hold the database %s, after %.1f s:\n\n", n, demoDatabase, time.Since(startTime).Seconds())
 	for _, node := range d.nodes {
-		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
+		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents?collection=Orders\n", node.tag, node.url, demoDatabase)
 	}
 	if n > sessionsReplicas {
 		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that "+

@@ -192,7 +192,7 @@ func (n *demoNode) status(ctx context.Context) (text string, count int) {
 	if err != nil || json.Unmarshal(body, &stats) != nil {
 		return "does not answer", -1
 	}
-	switch count = stats.Collections["Heartbeats"]; {
+	switch count = stats.Collections[heartbeatCollection]; {
 	case diskStalled:
 		return fmt.Sprint(count, " (disk hangs)"), -1
 	case diskFull:

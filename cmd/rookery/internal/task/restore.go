@@ -121,8 +121,9 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 	for _, note := range result.Notes {
 		fmt.Fprintln(out, cli.OneLine(note))
 	}
-	_, err = fmt.Fprintf(out, "Paused tasks: %s. When the data is as you want it, run 'rookery task resume-restored'.\n",
-		cli.OneLine(cli.JoinOrNone(result.TasksOff)))
+	paused := append([]string{"cleanup of old revisions and expired compare-exchange values"}, result.TasksOff...)
+	_, err = fmt.Fprintf(out, "Paused: %s. After you have checked the data, run 'rookery task resume-restored'.\n",
+		cli.OneLine(strings.Join(paused, ", ")))
 	return err
 }
 
