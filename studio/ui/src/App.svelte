@@ -19,6 +19,7 @@
   import Drawer from "./components/Drawer.svelte";
   import ShortcutsDialog from "./components/ShortcutsDialog.svelte";
   import Menu from "./components/Menu.svelte";
+  import Tabs from "./components/Tabs.svelte";
   import Notifications from "./components/Notifications.svelte";
   import CommandPalette from "./components/CommandPalette.svelte";
   import ErrorMessage from "./components/ErrorMessage.svelte";
@@ -171,6 +172,8 @@
     {/if}
   </header>
 
+  {#if view}<Tabs {view} />{/if}
+
   <main id="view" tabindex="-1" bind:this={main}>
     {#if securityWarning}
       <p class="exposed" role="alert">
@@ -257,8 +260,8 @@
 <style>
   .frame {
     display: grid;
-    grid-template: 48px minmax(0, 1fr) 26px / 216px minmax(0, 1fr);
-    grid-template-areas: "nav header" "nav main" "footer footer";
+    grid-template: 48px auto minmax(0, 1fr) 26px / 216px minmax(0, 1fr);
+    grid-template-areas: "nav header" "nav tabs" "nav main" "footer footer";
     height: 100%;
   }
   .skip {
@@ -395,8 +398,8 @@
 
   @media (max-width: 760px) {
     .frame {
-      grid-template: 48px minmax(0, 1fr) auto / minmax(0, 1fr);
-      grid-template-areas: "header" "main" "footer";
+      grid-template: 48px auto minmax(0, 1fr) auto / minmax(0, 1fr);
+      grid-template-areas: "header" "tabs" "main" "footer";
     }
     header {
       gap: 2px;

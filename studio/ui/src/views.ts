@@ -3,50 +3,8 @@
 
 import type { Component } from "svelte";
 
-import Archive from "@lucide/svelte/icons/archive";
-import CalendarClock from "@lucide/svelte/icons/calendar-clock";
-import Layers from "@lucide/svelte/icons/layers";
-import Search from "@lucide/svelte/icons/text-search";
-import Activity from "@lucide/svelte/icons/activity";
-import ChartGantt from "@lucide/svelte/icons/chart-gantt";
-import Database from "@lucide/svelte/icons/database";
-import ArrowLeftRight from "@lucide/svelte/icons/arrow-left-right";
-import FileText from "@lucide/svelte/icons/file-text";
-import Gauge from "@lucide/svelte/icons/gauge";
-import GitMerge from "@lucide/svelte/icons/git-merge";
-import HardDrive from "@lucide/svelte/icons/hard-drive";
-import Hash from "@lucide/svelte/icons/hash";
-import History from "@lucide/svelte/icons/history";
-import ChartColumn from "@lucide/svelte/icons/chart-column";
-import Download from "@lucide/svelte/icons/download";
-import ListChecks from "@lucide/svelte/icons/list-checks";
-import ListTree from "@lucide/svelte/icons/list-tree";
-import Settings from "@lucide/svelte/icons/settings";
-import Upload from "@lucide/svelte/icons/upload";
-import Wand from "@lucide/svelte/icons/wand-sparkles";
-import Server from "@lucide/svelte/icons/server";
-import Network from "@lucide/svelte/icons/network";
-import MemoryStick from "@lucide/svelte/icons/memory-stick";
-import Package from "@lucide/svelte/icons/package";
-import Radio from "@lucide/svelte/icons/radio";
-import ScrollText from "@lucide/svelte/icons/scroll-text";
-import Timer from "@lucide/svelte/icons/timer";
-import Copy from "@lucide/svelte/icons/copy";
-import Workflow from "@lucide/svelte/icons/workflow";
-import Rss from "@lucide/svelte/icons/rss";
-import KeyRound from "@lucide/svelte/icons/key-round";
-import ChartLine from "@lucide/svelte/icons/chart-line";
-import Shrink from "@lucide/svelte/icons/shrink";
-import WholeWord from "@lucide/svelte/icons/whole-word";
 
 import { may, type Permission } from "./lib/session.svelte";
-
-type Icon = typeof Database;
-
-// groups lists the sections of the menu in order, by their headings. The first section has no
-// heading. A section is shown only if it has a view to offer; see isOffered. Server-level views are
-// offered whether or not a database is open.
-export const groups = ["", "Documents", "Indexes", "Data", "Database", "Diagnostics", "Server"] as const;
 
 export interface View {
   path: string; // the path in the URL; in a database view it follows the database name
@@ -57,11 +15,8 @@ export interface View {
   // The permission required to open the view. If no database is open, "read", "write" and "admin"
   // apply to the whole server, and so require an operator.
   needs: Permission;
-  // The section of the menu that lists the view. A view that has no group is not in the menu, and
-  // is reached from other views. The group "" is the first section.
-  group?: (typeof groups)[number];
-  parentPath?: string; // for a view without a group, the path of the menu entry to highlight
-  icon?: Icon;
+  parentPath?: string; // for a view that is not a tab (see sections.ts), the tab from which it is reached
+  tabTitle?: string; // the label of the tab, if it differs from the title
   keywords?: string; // extra search keywords
   help: string; // the page in docs, with an optional anchor: "backup.md#restore"
   load: () => Promise<{ default: Component }>;
@@ -78,10 +33,9 @@ export const views: View[] = [
   {
     path: "overview",
     title: "Overview",
+    tabTitle: "Activity",
     of: "database",
     needs: "read",
-    group: "",
-    icon: Gauge,
     keywords: "dashboard live charts requests writes indexing size",
     help: "studio.md#overview",
     load: () => import("./views/overview/Overview.svelte"),
@@ -89,10 +43,9 @@ export const views: View[] = [
   {
     path: "documents",
     title: "Documents",
+    tabTitle: "All documents",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: FileText,
     keywords: "collections table list filter sort export csv json delete",
     help: "studio-documents.md",
     load: () => import("./views/documents/Documents.svelte"),
@@ -109,10 +62,9 @@ export const views: View[] = [
   {
     path: "query",
     title: "Query",
+    tabTitle: "Run a query",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: Search,
     keywords: "rql search select facets map timings explain samples code",
     help: "rql.md",
     load: () => withEditor(import("./views/query/Query.svelte")),
@@ -122,8 +74,6 @@ export const views: View[] = [
     title: "Schema",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: ListTree,
     keywords: "fields types columns structure collection examples mixed",
     help: "studio-documents.md#schema",
     load: () => import("./views/schema/Schema.svelte"),
@@ -133,8 +83,6 @@ export const views: View[] = [
     title: "Conflicts",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: GitMerge,
     keywords: "versions resolve merge",
     help: "conflicts.md",
     load: () => import("./views/conflicts/Conflicts.svelte"),
@@ -144,8 +92,6 @@ export const views: View[] = [
     title: "Revisions bin",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: History,
     keywords: "deleted documents restore",
     help: "studio.md#revisions-bin",
     load: () => import("./views/documents/RevisionsBin.svelte"),
@@ -155,8 +101,6 @@ export const views: View[] = [
     title: "Compare-exchange",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: ArrowLeftRight,
     keywords: "cmpxchg cluster values atomic guards",
     help: "studio.md#compare-exchange",
     load: () => import("./views/cluster-values/CompareExchange.svelte"),
@@ -166,8 +110,6 @@ export const views: View[] = [
     title: "Identities",
     of: "database",
     needs: "read",
-    group: "Documents",
-    icon: Hash,
     keywords: "ids numbers",
     help: "studio.md#identities",
     load: () => import("./views/cluster-values/Identities.svelte"),
@@ -175,10 +117,9 @@ export const views: View[] = [
   {
     path: "indexes",
     title: "Indexes",
+    tabTitle: "All indexes",
     of: "database",
     needs: "read",
-    group: "Indexes",
-    icon: Layers,
     keywords: "stale progress reset pause lock priority",
     help: "studio.md#indexes",
     load: () => import("./views/indexes/Indexes.svelte"),
@@ -217,8 +158,6 @@ export const views: View[] = [
     title: "Indexing performance",
     of: "database",
     needs: "read",
-    group: "Indexes",
-    icon: ChartGantt,
     keywords: "batches slow speed timeline steps",
     help: "studio.md#indexing-performance",
     load: () => import("./views/index-performance/IndexPerformance.svelte"),
@@ -228,8 +167,6 @@ export const views: View[] = [
     title: "Map-reduce",
     of: "database",
     needs: "read",
-    group: "Indexes",
-    icon: Network,
     keywords: "results groups tree rows partial",
     help: "studio.md#map-reduce",
     load: () => import("./views/map-reduce/MapReduce.svelte"),
@@ -239,8 +176,6 @@ export const views: View[] = [
     title: "Analyzers",
     of: "database",
     needs: "read",
-    group: "Indexes",
-    icon: WholeWord,
     keywords: "full-text search tokenizer filters stemming stop words terms",
     help: "studio.md#analyzers",
     load: () => import("./views/analyzers/Analyzers.svelte"),
@@ -259,8 +194,6 @@ export const views: View[] = [
     title: "Patch",
     of: "database",
     needs: "write",
-    group: "Data",
-    icon: Wand,
     keywords: "update script javascript change many",
     help: "patching.md",
     load: () => withEditor(import("./views/patch/Patch.svelte")),
@@ -270,8 +203,6 @@ export const views: View[] = [
     title: "Import",
     of: "database",
     needs: "admin",
-    group: "Data",
-    icon: Upload,
     keywords: "dump csv json lines file restore load",
     help: "import.md",
     load: () => import("./views/transfer/Import.svelte"),
@@ -281,8 +212,6 @@ export const views: View[] = [
     title: "Export",
     of: "database",
     needs: "read",
-    group: "Data",
-    icon: Download,
     keywords: "dump csv json lines file download",
     help: "studio.md#import-and-export",
     load: () => import("./views/transfer/Export.svelte"),
@@ -292,8 +221,6 @@ export const views: View[] = [
     title: "Subscriptions",
     of: "database",
     needs: "read",
-    group: "Data",
-    icon: Rss,
     keywords: "workers queues webhooks dead letters retries lag feed consumers",
     help: "studio-subscriptions.md",
     load: () => import("./views/subscriptions/Subscriptions.svelte"),
@@ -319,10 +246,9 @@ export const views: View[] = [
   {
     path: "tasks",
     title: "Tasks",
+    tabTitle: "All tasks",
     of: "both",
     needs: "read",
-    group: "Data",
-    icon: Workflow,
     keywords: "owner background expiration refresh pause restart preferred node etl queue sink external replication hub lag",
     help: "studio-tasks.md",
     load: () => import("./views/tasks/Tasks.svelte"),
@@ -359,7 +285,6 @@ export const views: View[] = [
     title: "Connection strings",
     of: "database",
     needs: "admin",
-    parentPath: "tasks",
     keywords: "postgresql mysql sql server kafka rabbitmq elasticsearch parquet credentials",
     help: "studio-tasks.md#connection-strings",
     load: () => import("./views/connections/Connections.svelte"),
@@ -369,7 +294,6 @@ export const views: View[] = [
     title: "Definitions",
     of: "database",
     needs: "admin",
-    parentPath: "tasks",
     keywords: "environments production deploy diff apply version control",
     help: "studio-tasks.md#definitions",
     load: () => import("./views/definitions/Definitions.svelte"),
@@ -379,8 +303,6 @@ export const views: View[] = [
     title: "Operations",
     of: "both",
     needs: "read",
-    group: "Data",
-    icon: ListChecks,
     keywords: "running progress cancel long work",
     help: "studio.md#operations",
     load: () => import("./views/operations/Operations.svelte"),
@@ -390,8 +312,6 @@ export const views: View[] = [
     title: "Statistics",
     of: "database",
     needs: "read",
-    group: "Database",
-    icon: ChartColumn,
     keywords: "counts sizes change vector transactions stats",
     help: "studio.md#statistics",
     load: () => import("./views/statistics/Statistics.svelte"),
@@ -399,10 +319,9 @@ export const views: View[] = [
   {
     path: "backups",
     title: "Backups",
+    tabTitle: "This database",
     of: "database",
     needs: "admin",
-    group: "Database",
-    icon: Archive,
     keywords: "restore point in time recover schedule snapshot drill verify retention s3 azure sftp",
     help: "studio-backups.md",
     load: () => import("./views/backups/Backups.svelte"),
@@ -421,8 +340,6 @@ export const views: View[] = [
     title: "Replicas",
     of: "database",
     needs: "operator",
-    group: "Database",
-    icon: Copy,
     keywords: "group topology members promotable rehab mentor replication factor lag dynamic distribution",
     help: "studio-cluster.md#replicas",
     load: () => import("./views/cluster/Replicas.svelte"),
@@ -432,8 +349,6 @@ export const views: View[] = [
     title: "Revisions & expiration",
     of: "database",
     needs: "read",
-    group: "Database",
-    icon: CalendarClock,
     keywords: "configuration expiry refresh retention history delete",
     help: "studio.md#revisions-and-expiration",
     load: () => import("./views/revisions-expiration/RevisionsAndExpiration.svelte"),
@@ -443,8 +358,6 @@ export const views: View[] = [
     title: "Time series",
     of: "database",
     needs: "read",
-    group: "Database",
-    icon: ChartLine,
     keywords: "policies retention rollups named values configuration",
     help: "studio.md#time-series",
     load: () => import("./views/time-series/TimeSeries.svelte"),
@@ -454,8 +367,6 @@ export const views: View[] = [
     title: "Compression",
     of: "database",
     needs: "read",
-    group: "Database",
-    icon: Shrink,
     keywords: "documents dictionaries disk space size configuration",
     help: "studio.md#compression",
     load: () => import("./views/compression/Compression.svelte"),
@@ -463,10 +374,9 @@ export const views: View[] = [
   {
     path: "settings",
     title: "Settings",
+    tabTitle: "Database",
     of: "database",
     needs: "admin",
-    group: "Database",
-    icon: Settings,
     keywords: "configuration options",
     help: "settings.md",
     load: () => import("./views/settings/Settings.svelte"),
@@ -476,8 +386,6 @@ export const views: View[] = [
     title: "Disk I/O",
     of: "both",
     needs: "read",
-    group: "Diagnostics",
-    icon: Activity,
     keywords: "journal flush sync writes timeline slow",
     help: "studio.md#disk-io",
     load: () => import("./views/io/IO.svelte"),
@@ -487,8 +395,6 @@ export const views: View[] = [
     title: "Running queries",
     of: "both",
     needs: "read",
-    group: "Diagnostics",
-    icon: Timer,
     keywords: "slow kill now",
     help: "studio.md#running-queries",
     load: () => import("./views/running-queries/RunningQueries.svelte"),
@@ -498,8 +404,6 @@ export const views: View[] = [
     title: "Storage",
     of: "both",
     needs: "read",
-    group: "Diagnostics",
-    icon: HardDrive,
     keywords: "disk space size report pages free tables trees journals",
     help: "studio.md#storage",
     load: () => import("./views/storage/Storage.svelte"),
@@ -509,8 +413,6 @@ export const views: View[] = [
     title: "Memory",
     of: "both",
     needs: "operator",
-    group: "Diagnostics",
-    icon: MemoryStick,
     keywords: "processor cpu goroutines garbage collection heap",
     help: "studio.md#memory",
     load: () => import("./views/memory/Memory.svelte"),
@@ -520,8 +422,6 @@ export const views: View[] = [
     title: "Traffic watch",
     of: "both",
     needs: "operator",
-    group: "Diagnostics",
-    icon: Radio,
     keywords: "requests http watch slow failed rates",
     help: "studio.md#traffic-watch",
     load: () => import("./views/traffic/Traffic.svelte"),
@@ -531,8 +431,6 @@ export const views: View[] = [
     title: "Logs",
     of: "both",
     needs: "operator",
-    group: "Diagnostics",
-    icon: ScrollText,
     keywords: "logs errors warnings messages download level",
     help: "studio.md#logs",
     load: () => import("./views/logs/Logs.svelte"),
@@ -542,8 +440,6 @@ export const views: View[] = [
     title: "Debug package",
     of: "both",
     needs: "admin",
-    group: "Diagnostics",
-    icon: Package,
     keywords: "support help trouble archive zip download",
     help: "studio.md#debug-package",
     load: () => import("./views/debug-package/DebugPackage.svelte"),
@@ -551,10 +447,9 @@ export const views: View[] = [
   {
     path: "cluster",
     title: "Cluster",
+    tabTitle: "Nodes",
     of: "server",
     needs: "operator",
-    group: "Server",
-    icon: Server,
     keywords: "nodes members leader replication lag join add remove topology drain upgrade",
     help: "studio-cluster.md",
     load: () => import("./views/cluster/Cluster.svelte"),
@@ -564,7 +459,6 @@ export const views: View[] = [
     title: "Observer",
     of: "server",
     needs: "operator",
-    parentPath: "cluster",
     keywords: "cluster decisions suspend resume rehab replace",
     help: "observer.md",
     load: () => import("./views/cluster/Observer.svelte"),
@@ -574,7 +468,6 @@ export const views: View[] = [
     title: "Events",
     of: "server",
     needs: "operator",
-    parentPath: "cluster",
     keywords: "cluster log history elections joins refusals",
     help: "events.md",
     load: () => import("./views/cluster/Events.svelte"),
@@ -584,8 +477,6 @@ export const views: View[] = [
     title: "Databases",
     of: "server",
     needs: "user",
-    group: "Server",
-    icon: Database,
     keywords: "create delete new",
     help: "studio.md#databases",
     load: () => import("./views/databases/Databases.svelte"),
@@ -595,8 +486,6 @@ export const views: View[] = [
     title: "Server backups",
     of: "server",
     needs: "operator",
-    group: "Server",
-    icon: Archive,
     keywords: "server-wide schedules all databases proven",
     help: "studio-backups.md",
     load: () => import("./views/backups/ServerBackups.svelte"),
@@ -614,10 +503,9 @@ export const views: View[] = [
   {
     path: "access",
     title: "Access",
+    tabTitle: "People and programs",
     of: "server",
     needs: "operator",
-    group: "Server",
-    icon: KeyRound,
     keywords: "security users permissions certificates api keys join tokens revoke tls",
     help: "security.md#users-and-permissions",
     load: () => import("./views/access/Access.svelte"),
@@ -627,7 +515,6 @@ export const views: View[] = [
     title: "Audit log",
     of: "server",
     needs: "operator",
-    parentPath: "access",
     keywords: "security refused sign-in login verify",
     help: "security.md#audit-log",
     load: () => import("./views/access/Access.svelte"),
@@ -637,7 +524,6 @@ export const views: View[] = [
     title: "Certificate authority",
     of: "server",
     needs: "operator",
-    parentPath: "access",
     keywords: "security ca node certificates rotate renew tls",
     help: "security.md#replace-the-ca",
     load: () => import("./views/access/Access.svelte"),
@@ -647,8 +533,6 @@ export const views: View[] = [
     title: "Server settings",
     of: "server",
     needs: "operator",
-    group: "Server",
-    icon: Settings,
     keywords: "configuration options environment",
     help: "settings.md",
     load: () => import("./views/settings/Settings.svelte"),
@@ -665,7 +549,7 @@ export const views: View[] = [
 ];
 
 // isInScope reports whether a view exists for a database, or for the server if database is empty.
-export const isInScope = (view: View, database: string) => view.of === "both" || view.of === (database ? "database" : "server");
+const isInScope = (view: View, database: string) => view.of === "both" || view.of === (database ? "database" : "server");
 
 // isOffered reports whether the menu and the search list a view while the given database is open.
 // An empty name means that none is open.

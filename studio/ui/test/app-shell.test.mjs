@@ -143,11 +143,13 @@ suite("the app shell", () => {
     await other.getByRole("heading", { name: "Databases" }).click();
     await notifications.waitFor({ state: "hidden" });
 
-    // In a short window, the menu scrolls to the current view.
-    const shortPage = await studio.page("#/db/Northwind/debug-package", { height: 500 });
-    const currentLink = shortPage.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Debug package" });
-    await currentLink.evaluate(() => new Promise(requestAnimationFrame));
-    const { y, height } = await currentLink.boundingBox();
-    assert.ok(y > 0 && y + height < 500, `the current view's link is at ${y} of 500 pixels in the menu`);
+    // The whole menu fits in a small window, and the address of a tab selects its section.
+    const smallPage = await studio.page("#/db/Northwind/debug-package", { width: 1280, height: 600 });
+    const menu = smallPage.getByRole("navigation", { name: "Views" });
+    const tabs = smallPage.getByRole("navigation", { name: "Section tabs" });
+    assert.equal(await tabs.locator("[aria-current]").innerText(), "Debug package");
+    assert.equal(await menu.locator("[aria-current]").innerText(), "Diagnostics");
+    assert.equal(await menu.getByRole("listitem").count(), 12);
+    assert.ok(await menu.evaluate((nav) => nav.scrollHeight <= nav.clientHeight), "the menu needs scrolling");
   });
 });

@@ -206,6 +206,7 @@ test("a backup runs on another node; before a replica is removed, a dialog lists
   await heading(page, "You can restore Northwind as it was at").waitFor();
   await page.getByRole("slider").waitFor();
 
+  await page.getByRole("link", { name: "Overview", exact: true }).click();
   await page.getByRole("link", { name: "Replicas", exact: true }).click();
   await button(page, "Remove the replica on node A").click();
   const dialog = page.getByRole("dialog");

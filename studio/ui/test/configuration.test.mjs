@@ -77,7 +77,7 @@ test("pages that configure a database", async (t) => {
     await page.getByRole("checkbox", { name: "Orders" }).check();
     await page.getByLabel("Collection to add").fill("Logs");
     await page.getByRole("button", { name: "Add collection" }).click();
-    await page.getByRole("link", { name: "Statistics" }).click();
+    await page.getByRole("link", { name: "Overview" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
     await assertAccessibleInBothThemes(page);
     await save(page);

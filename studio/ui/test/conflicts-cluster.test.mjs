@@ -58,6 +58,8 @@ test("each way of resolving a conflict saves or deletes the document as the user
 
   // The view proposes a merge of the versions, which has the fields and the attachment of both.
   await open("carts/proposal");
+  await version(1).getByText("Version 1 from node B").waitFor();
+  await version(2).getByText("Version 2 from node A").waitFor();
   await assertLayout(page);
   await click("Resolve and save");
   await assertSaved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);

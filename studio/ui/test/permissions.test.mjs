@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { assertAccessible, isForbidden, Studio, tempDir, setEditorText } from "./browser.mjs";
+import { VIEWS } from "./views.mjs";
 
-// READER, WRITER, ADMIN and OPERATOR are the entries that the menu must have for each level of
-// access.
+// READER, WRITER, ADMIN and OPERATOR are the views to which the menu and the tabs must lead for
+// each level of access.
 const READER = [
   ...["Overview", "Documents", "Query", "Schema"],
   ...["Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
@@ -26,8 +27,8 @@ const READER = [
   ],
 ];
 const WRITER = [...READER, "Patch"];
-const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package"];
-const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings"];
+const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package", "Connection strings", "Definitions"];
+const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings", "Observer", "Events", "Audit log", "Certificate authority"];
 // USERS lists the users from the least to the most privileged. Each has a name, the permissions for
 // Studio.key, and the expected menu.
 const USERS = [
@@ -129,7 +130,15 @@ test("each user gets only the permitted views and buttons, and no request is rej
       const main = page.getByRole("main");
       const entries = page.getByRole("navigation", { name: "Views" }).getByRole("listitem").getByRole("link");
       await entries.first().waitFor();
-      const offered = await entries.evaluateAll((all) => all.map((a) => [a.textContent.trim(), a.hash]));
+      const hashesOf = (links) => links.evaluateAll((all) => all.map((a) => a.hash));
+      const titleOf = (hash) => VIEWS.find((v) => hash.endsWith(`/${v.path}`) && (v.of !== "server") === hash.startsWith("#/db/")).title;
+      const hashes = new Set(await hashesOf(entries));
+      for (const hash of [...hashes]) {
+        await page.evaluate((to) => (location.hash = to), hash);
+        await page.getByRole("heading", { level: 1, name: titleOf(hash), exact: true }).waitFor();
+        for (const tab of await hashesOf(page.getByRole("navigation", { name: "Section tabs" }).getByRole("link"))) hashes.add(tab);
+      }
+      const offered = [...hashes].map((hash) => [titleOf(hash), hash]);
       assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
 
       // Open each view of the menu, wait until all of its requests have been answered, and check

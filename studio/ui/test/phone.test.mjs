@@ -65,8 +65,8 @@ test("on a phone", async (t) => {
     assert.equal(await menu.count(), 0);
     await button.click();
     await assertAccessible(page);
-    await menu.getByRole("link", { name: "Identities" }).click();
-    await page.getByRole("heading", { level: 1, name: "Identities" }).waitFor();
+    await menu.getByRole("link", { name: "Indexes" }).click();
+    await page.getByRole("heading", { level: 1, name: "Indexes" }).waitFor();
     await menu.waitFor({ state: "detached" });
     await assertAccessible(page);
 
@@ -74,7 +74,7 @@ test("on a phone", async (t) => {
       () => page.keyboard.press("Escape"),
       () => page.mouse.click(PHONE.width - 10, 300), // outside the menu
       () => page.getByRole("button", { name: "Close" }).click(),
-      () => menu.getByRole("link", { name: "Identities" }).click(), // the current view
+      () => menu.getByRole("link", { name: "Indexes" }).click(), // the current view
     ];
     for (const closeMenu of closeActions) {
       await button.click();

@@ -11,6 +11,20 @@
 
   const POWERS_OF_TWO = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
+  // TIME_STEPS holds the possible distances between time labels, in seconds. The steps of uPlot jump
+  // from one minute to five, which leaves a narrow chart of five minutes with a single label.
+  const TIME_STEPS = [
+    ...[0.001, 0.01, 0.1, 0.5, 1, 2, 5, 10, 15, 20, 30],
+    ...[1, 2, 5, 10, 15, 20, 30].map((minutes) => minutes * 60),
+    ...[1, 2, 3, 6, 12].map((hours) => hours * 3600),
+    ...[1, 2, 4, 7, 15, 30, 60, 90, 180].map((days) => days * 86_400),
+    ...[1, 2, 5, 10, 25, 50, 100].map((years) => years * 365 * 86_400),
+  ];
+  const TIME_LABEL_WIDTH = 76; // in pixels
+
+  // valueAxisWidth returns a width in pixels that fits the longest label, at 7 pixels per character.
+  const valueAxisWidth = (_: unknown, labels: string[] | null) => Math.max(56, ...(labels ?? []).map((label) => 20 + 7 * label.length));
+
   const DATE_LINE = "\n{YYYY}-{MM}-{DD}";
   // tickFormat returns one row of TICK_FORMATS. After the step and the usual format, uPlot expects
   // the formats for the first tick of a new year, month, day, hour, minute and second; null means
@@ -105,8 +119,8 @@
         ...lines.map((l) => ({ label: l.name, stroke: cssColor(l.color), width: 1.5, value: legendValue(l.value ?? axis) })),
       ],
       axes: [
-        { ...axisStyle, space: 84, values: TICK_FORMATS as uPlot.Axis.Values },
-        { ...axisStyle, size: 72, values: (_, ticks) => ticks.map(axis), ...(binary && { incrs: POWERS_OF_TWO }) },
+        { ...axisStyle, space: TIME_LABEL_WIDTH, incrs: TIME_STEPS, values: TICK_FORMATS as uPlot.Axis.Values },
+        { ...axisStyle, size: valueAxisWidth, values: (_, ticks) => ticks.map(axis), ...(binary && { incrs: POWERS_OF_TWO }) },
       ],
       scales: {
         // with a single point, uPlot would show a range of years

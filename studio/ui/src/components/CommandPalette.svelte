@@ -8,6 +8,7 @@
   import { navigate, link, currentRoute } from "../lib/router.svelte";
   import { may } from "../lib/session.svelte";
   import { currentDatabase, server } from "../lib/state.svelte";
+  import { viewLink } from "../sections";
   import { isOffered, views } from "../views";
 
   // If databasesOnly is set, the palette searches only databases.
@@ -28,14 +29,14 @@
   let subscriptions = $state.raw<string[]>([]); // subscription names
 
   // allCandidates holds everything that is searched in the browser; documents are searched on the
-  // server. It includes the views in the menu, the other server-level views, and the manual.
+  // server. It includes the tabs of all sections, the other server-level views, and the manual.
   const allCandidates = $derived<SearchResult[]>([
     ...views
-      .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, currentRoute.database))
+      .filter((v) => (!v.parentPath || v.of === "server") && isOffered(v, currentRoute.database))
       .map((v) => ({
         kind: "View",
         text: v.title,
-        to: link(v.path, {}, v.of === "server" ? "" : currentRoute.database),
+        to: viewLink(v, currentRoute.database),
         keywords: v.keywords,
       })),
     ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),

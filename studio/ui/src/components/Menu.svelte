@@ -1,22 +1,17 @@
-<!-- The navigation menu: the views that the user can open, grouped under headings. -->
+<!-- The navigation menu: the sections that have a view that the user can open. -->
 <script lang="ts">
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
 
   import { link, currentRoute } from "../lib/router.svelte";
-  import { groups, isInScope, isOffered, views, type View } from "../views";
+  import { DATABASE_SECTIONS, findSection, offeredTabs, SERVER_SECTIONS, viewLink, type Section } from "../sections";
+  import type { View } from "../views";
   import { attention } from "../views/tasks/attention.svelte";
 
-  // view is the open view. The menu highlights its entry, or the entry of its parent view if it has
-  // none. onNavigate is called when the user follows a link.
+  // view is the open view, whose section is highlighted. onNavigate is called when the user follows
+  // a link.
   let { view, switchDatabase, onNavigate }: { view: View | undefined; switchDatabase: () => void; onNavigate?: () => void } = $props();
 
   let nav: HTMLElement;
-
-  const menu = $derived(
-    groups
-      .map((name) => ({ name, entries: views.filter((entry) => entry.group === name && isOffered(entry, currentRoute.database)) }))
-      .filter((group) => group.entries.length > 0),
-  );
 
   $effect(() => {
     if (!view) return;
@@ -41,30 +36,32 @@
       <b>{currentRoute.database}</b><ChevronDown size={14} />
     </button>
   {/if}
-  {#each menu as { name, entries } (name)}
-    {#if name}<h2>{name}</h2>{/if}
-    <ul>
-      {#each entries as entry (entry.path)}
+  {#if currentRoute.database}
+    {@render entries(DATABASE_SECTIONS)}
+    <h2>Server</h2>
+    {@render entries(SERVER_SECTIONS)}
+  {:else}
+    {@render entries([...SERVER_SECTIONS, ...DATABASE_SECTIONS])}
+  {/if}
+</nav>
+
+{#snippet entries(sections: Section[])}
+  <ul>
+    {#each sections as section (section.title)}
+      {@const [firstTab] = offeredTabs(section, currentRoute.database)}
+      {#if firstTab}
         <li>
-          <a
-            href={link(entry.path, {}, entry.of === "server" ? "" : currentRoute.database)}
-            onclick={onNavigate}
-            aria-current={entry === view
-              ? "page"
-              : entry.path === view?.parentPath && isInScope(entry, currentRoute.database)
-                ? "true"
-                : undefined}
-          >
-            {#if entry.icon}<entry.icon size={15} />{/if}{entry.title}
+          <a href={viewLink(firstTab, currentRoute.database)} onclick={onNavigate} aria-current={section === findSection(view) || undefined}>
+            <section.icon size={16} />{section.title}
           </a>
-          {#if entry.path === "tasks" && attention.count}
+          {#if firstTab.path === "tasks" && attention.count}
             <b class="count">{attention.count}<span class="hidden-text">{attention.count === 1 ? " needs" : " need"} attention</span></b>
           {/if}
         </li>
-      {/each}
-    </ul>
-  {/each}
-</nav>
+      {/if}
+    {/each}
+  </ul>
+{/snippet}
 
 <style>
   nav {
@@ -142,7 +139,7 @@
     display: flex;
     align-items: center;
     gap: 9px;
-    height: 27px;
+    height: 32px;
     padding: 0 8px;
     border-radius: 5px;
     overflow: hidden;
@@ -156,19 +153,6 @@
   li a[aria-current] {
     background: #353c60;
     color: #fff;
-  }
-  /* Tighter spacing lets all entries fit in most windows. */
-  @media (max-height: 1020px) {
-    nav {
-      padding-bottom: 6px;
-    }
-    nav h2 {
-      margin: 6px 8px 1px;
-      line-height: 15px;
-    }
-    li a {
-      height: 24px;
-    }
   }
   nav :focus-visible {
     outline-color: #a0a9ff;

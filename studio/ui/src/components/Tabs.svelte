@@ -1,20 +1,37 @@
-<!-- Tab links to related views. The `tabs` prop maps view paths to titles. -->
+<!-- Links to the views of the current section. It is empty if the view is not one of several tabs. -->
 <script lang="ts">
-  import { link, currentRoute } from "../lib/router.svelte";
+  import { currentRoute } from "../lib/router.svelte";
+  import { findSection, offeredTabs, viewLink } from "../sections";
+  import type { View } from "../views";
 
-  let { label, tabs }: { label: string; tabs: Record<string, string> } = $props();
+  let { view }: { view: View } = $props();
+
+  let nav = $state<HTMLElement>();
+
+  const section = $derived(findSection(view));
+  const tabs = $derived(section ? offeredTabs(section, currentRoute.database) : []);
+  const currentIndex = $derived(tabs.indexOf(view));
+
+  // On a phone, the tabs scroll sideways.
+  $effect(() => {
+    const current = nav?.querySelectorAll("a")[currentIndex];
+    if (nav && current) nav.scrollLeft = current.offsetLeft + (current.offsetWidth - nav.clientWidth) / 2;
+  });
 </script>
 
-<nav aria-label={label}>
-  {#each Object.entries(tabs) as [path, title] (path)}
-    <a href={link(path)} aria-current={path === currentRoute.view ? "page" : undefined}>{title}</a>
-  {/each}
-</nav>
+{#if tabs.length > 1 && currentIndex >= 0}
+  <nav aria-label="Section tabs" bind:this={nav}>
+    {#each tabs as tab (tab)}
+      <a href={viewLink(tab, currentRoute.database)} aria-current={tab === view ? "page" : undefined}>{tab.tabTitle ?? tab.title}</a>
+    {/each}
+  </nav>
+{/if}
 
 <style>
   nav {
     display: flex;
-    flex: none;
+    position: relative;
+    grid-area: tabs;
     padding: 0 6px;
     overflow-x: auto;
     border-bottom: 1px solid var(--line);

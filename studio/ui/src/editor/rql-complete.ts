@@ -60,7 +60,7 @@ const functions: Record<string, Completion[]> = {
   ],
   select: [
     functionCompletion("count", ""),
-    functionCompletion("sum", "field"),
+    ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field")),
     functionCompletion("key", ""),
     functionCompletion("id", ""),
     functionCompletion("facet", "field, sum(field)"),
@@ -82,7 +82,7 @@ const functions: Record<string, Completion[]> = {
     functionCompletion("random", ""),
     functionCompletion("spatial.distance", "place, point"),
     functionCompletion("count", ""),
-    functionCompletion("sum", "field"),
+    ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field")),
   ],
 };
 functions.filter = functions.where!;

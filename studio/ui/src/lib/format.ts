@@ -55,3 +55,6 @@ export function formatAgo(text: string, now = Date.now()): string {
   if (s < 3600) return `${Math.floor(s / 60)} min ago`;
   return s < 2 * 86_400 ? `${Math.floor(s / 3600)} h ago` : `${Math.floor(s / 86_400)} days ago`;
 }
+
+// formatOwnerReason returns the server's reason for the choice of a task's owner, for display.
+export const formatOwnerReason = (reason: string) => (reason === "by hash" ? "assigned automatically" : reason);

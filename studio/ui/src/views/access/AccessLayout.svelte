@@ -1,13 +1,12 @@
-<!--
-  The layout shared by the access views: their tabs and, on an unsecured node, instructions for
-  securing it.
--->
+<!-- The layout of the access views. On an unsecured node, it shows how to secure the node. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
   import LockOpen from "@lucide/svelte/icons/lock-open";
 
-  import Tabs from "../../components/Tabs.svelte";
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { exposureWarning } from "../../lib/exposure";
+  import { manualLink } from "../../lib/manual";
+  import { countNodes } from "../databases/replicas";
   import { session } from "../../lib/session.svelte";
   import Copyable from "./Copyable.svelte";
 
@@ -15,13 +14,11 @@
   // secured node it has no effect. If it is empty, the view is shown on an unsecured node too.
   let { missingFeature, children }: { missingFeature: string; children: Snippet } = $props();
 
-  const TABS = { access: "People and programs", audit: "Audit log", authority: "Certificate authority" };
 
   const me = $derived(session.me!);
 </script>
 
 <div class="view">
-  <Tabs label="Access" tabs={TABS} />
   {#if me.Secured || !missingFeature}
     {#if me.Secured && me.UnsecuredUrls?.length}
       <p class="plain-listener">
@@ -33,13 +30,28 @@
     <section class="unsecured">
       <LockOpen size={30} />
       <h2>This server is open to everyone {exposureWarning(me) ? "who can reach it" : "on this machine"}</h2>
-      <p class="soft">
-        It has no TLS and no sign-in, so it has no {missingFeature}. To secure it, restart it on the same data directory with these options:
-      </p>
-      <Copyable text="rookery serve --secure --ServerUrl=https://0.0.0.0:8080" noun="command" />
+      <p class="soft">It has no TLS and no sign-in, so it has no {missingFeature}.</p>
+      {#await countNodes() then nodeCount}
+        {#if nodeCount > 1}
+          <p>This cluster has {nodeCount} nodes. Secured and unsecured nodes can't work together, so secure it in this order:</p>
+          <ol>
+            <li>Back up your databases. Give each of them a replica on this node, and wait until it is a member.</li>
+            <li>Remove the other nodes from the cluster, and stop them.</li>
+            <li>Restart this node on the same data directory with the command below.</li>
+            <li>Start the other nodes with empty data directories and the join command that this node prints.</li>
+            <li>Add their replicas again.</li>
+          </ol>
+        {:else}
+          <p>To secure it, restart it on the same data directory with these options:</p>
+        {/if}
+        <Copyable text="rookery serve --secure --ServerUrl=https://0.0.0.0:8080" noun="command" />
+      {:catch error}
+        <ErrorMessage {error} />
+      {/await}
       <p class="soft">
         Your databases stay. The server creates the first administrator's certificate, <code>certificates/admin.pfx</code> in its data directory,
         and prints the command that adds another node. Import that file into your browser, and open the Studio with https.
+        The <a href={manualLink("security.md#secure-an-existing-server")}>manual</a> has the details.
       </p>
     </section>
   {/if}

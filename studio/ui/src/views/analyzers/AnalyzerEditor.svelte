@@ -66,7 +66,7 @@
   });
 
   // Strip the analyzer's name from the message, because the view already shows it.
-  const errorText = (e: unknown) => errorMessage(e).replace(/^analyzer ".*?" cannot be made: (.)/, (_, first) => first.toUpperCase());
+  const errorText = (e: unknown) => errorMessage(e).replace(/^invalid analyzer ".*?": (.)/, (_, first) => first.toUpperCase());
 
   async function save() {
     if (busy || !editable || !changed || duplicate || !name.trim()) return;

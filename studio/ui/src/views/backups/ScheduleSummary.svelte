@@ -5,6 +5,7 @@
 -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
+  import { formatOwnerReason } from "../../lib/format";
   import { del, databasePath, post } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { link } from "../../lib/router.svelte";
@@ -79,7 +80,7 @@
     <dd>{encryptionText(definition, findDatabase(database)?.IsEncrypted ?? false)}</dd>
     <dt>Owner</dt>
     <dd>
-      {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="soft">{schedule.Why}</span>
+      {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="soft">{formatOwnerReason(schedule.Why)}</span>
       {#if !schedule.Live && schedule.Owner && !schedule.Disabled}<div class="warn">
           It doesn't respond. This is the last state that it saved.
         </div>{/if}

@@ -8,7 +8,6 @@
 
   import Confirm from "../../components/Confirm.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { post } from "../../lib/api";
   import { formatCount, formatTime } from "../../lib/format";
@@ -18,7 +17,7 @@
   import { may, session } from "../../lib/session.svelte";
   import NewToken from "../access/NewToken.svelte";
   import SingleReplicaTag from "../databases/SingleReplicaTag.svelte";
-  import { replicaNodes, summarizeCluster, laggingLinks, lagText, TABS, watchCluster, type Database } from "./cluster";
+  import { replicaNodes, summarizeCluster, laggingLinks, lagText, watchCluster, type Database } from "./cluster";
   import DrainStatus from "./DrainStatus.svelte";
   import ClusterDiagram from "./ClusterDiagram.svelte";
   import EventText from "./EventText.svelte";
@@ -68,7 +67,6 @@
 </script>
 
 <div class="view">
-  <Tabs label="Cluster" tabs={TABS} />
   {#if status}
     <div class="bar">
       {#if may("cluster admin")}<button class="button main" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>{/if}

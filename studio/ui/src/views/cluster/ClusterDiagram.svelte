@@ -8,6 +8,7 @@
 
   import { formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
   import { isUnreachable, laggingLinks, getNodeState, type Node, type Status } from "./cluster";
+  import { taskKind } from "../tasks/kinds";
   import { taskKey, STATE_TONES, type Task } from "../tasks/tasks";
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
@@ -18,14 +19,14 @@
   }
 
   const CARD_HEIGHT = 52; // in pixels, like all sizes in this file
-  const CHIP_SIZE = 18;
+  const CHIP_SIZE = 22;
   const VISIBLE_LAG_MS_MIN = 500; // shorter lag comes and goes with every write
 
   let width = $state(0);
 
   const nodes = $derived(status.Nodes);
-  const narrow = $derived(width < (nodes.length > 4 ? 640 : 480));
-  const cardWidth = $derived(narrow ? 52 : 172);
+  const narrow = $derived(width < (nodes.length > 4 ? 680 : 500));
+  const cardWidth = $derived(narrow ? 52 : 190);
   const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
 
   // positions holds the center of each node's card, by node tag. Two nodes are placed side by side,
@@ -119,9 +120,11 @@
     tasks.flatMap((task) => {
       const at = positions.get(task.Owner ?? "");
       const i = tasksByOwner.get(task.Owner ?? "")?.indexOf(task) ?? 0;
-      return at && i < chipsMax ? [{ task, x: at.x + cardWidth / 2 - 14 - i * CHIP_SIZE, y: at.y + CARD_HEIGHT / 2 + 1 }] : [];
+      return at && i < chipsMax ? [{ task, x: at.x + cardWidth / 2 - 14 - i * CHIP_SIZE, y: at.y + CARD_HEIGHT / 2 + 3 }] : [];
     }),
   );
+
+  const chipIcons = $derived(new Map(chips.map(({ task }) => [taskKind(task).group, taskKind(task).icon])));
 
   // leader is the position of the leader's card. leaderBadge is the position of the badge with the
   // crown: on top of that card, or in the center of the diagram if there is no leader.
@@ -184,14 +187,15 @@
       </div>
     {/each}
     {#each chips as c (taskKey(c.task))}
+      {@const kind = taskKind(c.task)}
       <span
         class="placed chip {(status.Leader && STATE_TONES[c.task.State]) || 'soft'}"
         data-task={taskKey(c.task)}
         data-owner={c.task.Owner}
-        title="{c.task.Name} of {c.task.Database}: {c.task.State}"
+        title="{kind.title} “{c.task.Name}” of {c.task.Database}: {c.task.State}"
         style:translate={toTranslate(c)}
       >
-        {[...c.task.Name][0]}
+        <kind.icon size={12} />
       </span>
     {/each}
     <span class="placed crown" class:vacant={!leader} data-leader={status.Leader ?? ""} style:translate={toTranslate(leaderBadge)}>
@@ -201,7 +205,10 @@
 </div>
 {#if chips.length || lines.some((l) => l.kind === "feeding")}
   <p class="soft small" aria-hidden="true">
-    {#if chips.length}Each circle is a task, shown at its owner.{/if}
+    {#if chips.length}
+Each circle is a task, shown at its owner:
+{#each chipIcons as [group, Icon] (group)}<span class="legend"><Icon size={12} /> {group}</span>{/each}
+{/if}
     {#if lines.some((l) => l.kind === "feeding")}Moving dashes are data on its way from a mentor.{/if}
   </p>
 {:else}<p class="small" aria-hidden="true">&nbsp;</p>{/if}
@@ -213,6 +220,13 @@
   }
   p {
     text-align: center;
+  }
+  .legend {
+    display: inline-flex;
+    align-items: center;
+    gap: 3px;
+    margin: 0 5px;
+    vertical-align: bottom;
   }
   svg {
     position: absolute;
@@ -286,6 +300,10 @@
     display: grid;
     line-height: 1.25;
   }
+  .node > div > * {
+    overflow: hidden;
+    text-overflow: ellipsis;
+  }
   .narrow .node > div {
     display: none;
   }
@@ -334,15 +352,13 @@
     animation-iteration-count: infinite;
   }
   .chip {
-    width: 16px;
-    height: 16px;
+    display: grid;
+    place-items: center;
+    width: 20px;
+    height: 20px;
     border: 1px solid;
     border-radius: 50%;
     background: var(--raised);
-    font-size: 9px;
-    font-weight: 700;
-    line-height: 14px;
-    text-align: center;
   }
   .crown {
     display: flex;

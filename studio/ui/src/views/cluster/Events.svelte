@@ -2,11 +2,10 @@
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import { formatTime } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
-  import { TABS, type Event } from "./cluster";
+  import { type Event } from "./cluster";
   import EventText from "./EventText.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
 
@@ -32,7 +31,6 @@
 </script>
 
 <div class="view">
-  <Tabs label="Cluster" tabs={TABS} />
   <div class="bar">
     <select class="input" aria-label="Kind" value={filter.kind} onchange={(e) => setQuery({ kind: e.currentTarget.value })}>
       <option value="">All kinds</option>

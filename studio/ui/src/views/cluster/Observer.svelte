@@ -5,11 +5,10 @@
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { formatTime } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
-  import { toSentence, TABS, type Tone } from "./cluster";
+  import { toSentence, type Tone } from "./cluster";
   import NodeBadge from "./NodeBadge.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
   import ObserverToggle from "./ObserverToggle.svelte";
@@ -56,7 +55,6 @@
 </script>
 
 <div class="view">
-  <Tabs label="Cluster" tabs={TABS} />
   {#if decisions.value}
     <div class="bar">
       <ObserverToggle suspended={decisions.value.Suspended} />

@@ -79,8 +79,7 @@ export interface Database {
   Links: Link[];
 }
 
-// TABS holds the titles of the cluster's tabs, by view name.
-export const TABS = { cluster: "Nodes", observer: "Observer", events: "Events" };
+
 
 export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
 

@@ -16,6 +16,7 @@
   import { may } from "../../lib/session.svelte";
   import { parseDocument } from "../document/stored";
   import { withCollection, merge, mergeChangeVectors, type Merged } from "./merge";
+  import { versionTitles } from "./titles";
 
   let { id, onResolved }: { id: string; onResolved: () => void } = $props();
 
@@ -35,6 +36,8 @@
   let busy = $state(false);
   let deleting = $state(false);
   let failure = $state<unknown>(null);
+
+  const titles = $derived(versionTitles((versions ?? []).map((v) => v.changeVector)));
 
   $effect(() => {
     const controller = new AbortController();
@@ -148,7 +151,7 @@
           <header>
             <label class="check" title="Compare with the resolved version">
               <input type="radio" value={i} bind:group={comparedIndex} />
-              Version {i + 1} <span class="soft small" title={v.changeVector}>{formatTime(v.modified)}</span>
+              {titles[i]} <span class="soft small" title={v.changeVector}>{formatTime(v.modified)}</span>
             </label>
             {#if may("write")}<button
                 class="button"
@@ -170,7 +173,7 @@
       {#key editorKey}<DiffView
           before={version.text}
           bind:value={text}
-          labels={[`Version ${comparedIndex + 1}`, "Resolved version"]}
+          labels={[titles[comparedIndex]!, "Resolved version"]}
           readonly={!may("write")}
         />{/key}
     </div>

@@ -9,12 +9,11 @@
   import Confirm from "../../components/Confirm.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import { del } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { apiPath } from "../tasks/draft.svelte";
-  import { taskKind, taskLink, taskTabs } from "../tasks/kinds";
+  import { taskKind, taskLink } from "../tasks/kinds";
   import type { TaskList } from "../tasks/tasks";
   import { TestRun } from "../tasks/test-run.svelte";
   import {
@@ -63,7 +62,6 @@
 </script>
 
 <div class="view">
-  <Tabs label="Tasks" tabs={taskTabs()} />
   <div class="bar">
     <button class="button main" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
     <span class="soft">Secrets stay in the cluster. Tasks only name a connection string, so their definitions fit every environment.</span>

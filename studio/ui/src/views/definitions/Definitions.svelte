@@ -8,7 +8,6 @@
 
   import Confirm from "../../components/Confirm.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { saveFile } from "../../lib/files";
   import { formatCount, pluralize } from "../../lib/format";
@@ -16,7 +15,6 @@
   import { notifySuccess, showToast, notifyError } from "../../lib/notifications.svelte";
   import { currentRoute } from "../../lib/router.svelte";
   import { zip } from "../../lib/zip";
-  import { taskTabs } from "../tasks/kinds";
   import { TestRun } from "../tasks/test-run.svelte";
   import {
     ACTIONS,
@@ -105,7 +103,6 @@
 </script>
 
 <div class="view">
-  <Tabs label="Tasks" tabs={taskTabs()} />
   <div class="bar">
     <button class="button" onclick={() => download().catch((e) => notifyError(e, "Couldn't download the definitions"))}>
       <Download size={15} /> Download all

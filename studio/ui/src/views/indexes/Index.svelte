@@ -51,6 +51,7 @@
       const loaded: Definition = requested
         ? (await get(databasePath(currentRoute.database, "indexes"), { query: { name: requested } })).Results[0]
         : structuredClone(NEW_DEFINITION);
+      if (requested !== name) return; // the user has opened another index
       definition = { ...loaded, Fields: loaded.Fields ?? {} };
       savedJson = JSON.stringify(definition);
     } catch (e) {
@@ -84,11 +85,12 @@
     if (busy || !definition?.Name || !may("write")) return;
     busy = true;
     failure = null;
+    const sentJson = JSON.stringify(definition); // the user may edit the definition during the request
     try {
       await put(databasePath(currentRoute.database, "indexes"), {
         body: { Indexes: [{ ...definition, Reduce: definition.Reduce?.trim() || null }] },
       });
-      savedJson = JSON.stringify(definition);
+      savedJson = sentJson;
       notifySuccess(`${definition.Name} saved.`, { text: "View progress", to: link("indexes") });
       if (definition.Name !== name) navigate(link("index", { name: definition.Name }));
     } catch (e) {

@@ -17,7 +17,7 @@
   import KeyMetrics, { type KeyMetric } from "../../components/KeyMetrics.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
-  import { formatCount } from "../../lib/format";
+  import { formatCount, formatOwnerReason } from "../../lib/format";
   import { navigate, link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
@@ -93,7 +93,7 @@
         note: subscription.Retrying ? `${formatCount(subscription.Retrying)} retrying` : "",
         warn: true,
       },
-      { name: "Owner", value: subscription.Owner || "None", note: subscription.OwnerReason },
+      { name: "Owner", value: subscription.Owner || "None", note: formatOwnerReason(subscription.OwnerReason) },
     ];
   }
 

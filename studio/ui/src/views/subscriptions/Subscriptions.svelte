@@ -9,7 +9,7 @@
   import Pager, { clampPageStart } from "../../components/Pager.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
-  import { formatCount, pluralize } from "../../lib/format";
+  import { formatCount, pluralize, formatOwnerReason } from "../../lib/format";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import NodeBadge from "../cluster/NodeBadge.svelte";
@@ -138,7 +138,7 @@
                     <td class="state"><span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span></td>
                     <td data-label="Owner">
                       {#if subscription.Owner}<NodeBadge tag={subscription.Owner} />{/if}<span class="soft small">
-                        {subscription.OwnerReason}
+                        {formatOwnerReason(subscription.OwnerReason)}
                       </span>
                     </td>
                     <td class="number" data-label="Workers">

@@ -12,6 +12,8 @@
 
   let { row, now }: { row: Row; now: number } = $props(); // now is in Unix milliseconds
 
+  const RECENT_ERROR_MS = 60_000; // for how long a task that has recovered still shows its last error
+
   const { Details: details, LastError: error } = $derived(row.task);
   const waitSeconds = $derived(details?.NextTry ? Math.ceil((parseTimestamp(details.NextTry) - now) / 1000) : null);
   // An urgency of 2 means that the task is failing or halted (see TaskHealth). If such a task has
@@ -27,7 +29,7 @@
 {#if row.deadLetters}<div><a href={taskLink(row.task, "dead-letters")}>{pluralize(row.deadLetters, "dead letter")}</a></div>{/if}
 {#if details?.HeldTombstones}<div class="soft small">Holds back {pluralize(details.HeldTombstones, "tombstone")}</div>{/if}
 {#if details?.Note && taskKind(row.task).group === "Replication"}<div class="soft small">{details.Note}</div>{/if}
-{#if error && row.urgency < 2}
+{#if error && row.urgency < 2 && now - parseTimestamp(error.At) < RECENT_ERROR_MS}
   <div class="soft small"><CollapsibleError text="Last error, {formatAgo(error.At, now)} on node {error.Node}: {error.Message}" /></div>
 {/if}
 

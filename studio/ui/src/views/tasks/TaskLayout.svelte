@@ -6,7 +6,7 @@
   import { untrack, type Snippet } from "svelte";
 
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import { formatCount } from "../../lib/format";
+  import { formatCount, formatOwnerReason } from "../../lib/format";
   import { registerShortcuts } from "../../lib/shortcuts";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
@@ -107,7 +107,7 @@
     {#if row}<span class="tag {row.tone}" role="status">{row.state}</span>{/if}
     <span class="push"></span>
     {#if row}
-      {#if row.task.Owner}<span class="soft" title={row.task.Why}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
+      {#if row.task.Owner}<span class="soft" title={formatOwnerReason(row.task.Why)}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
       {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={polled.receivedAt} /></div>{/if}
       <LiveIndicator {polled} />
     {/if}

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import { formatAgo, formatCount, formatTime } from "../../lib/format";
+  import { formatAgo, formatCount, formatTime, formatOwnerReason } from "../../lib/format";
   import { may } from "../../lib/session.svelte";
   import NodeBadge from "../cluster/NodeBadge.svelte";
   import { watchSinks } from "../replication/replication";
@@ -51,7 +51,7 @@
       </span>
     {/key}
     {#if task.Owner}<div class="soft small">
-        {task.State === "Moving" && task.Holder ? `taking over from ${task.Holder}` : task.Why}
+        {task.State === "Moving" && task.Holder ? `taking over from ${task.Holder}` : formatOwnerReason(task.Why)}
       </div>{/if}
   </td>
   <td class="task">

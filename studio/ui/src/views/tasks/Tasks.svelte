@@ -8,7 +8,6 @@
   import Dialog from "../../components/Dialog.svelte";
   import Pager, { clampPageStart } from "../../components/Pager.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import Tabs from "../../components/Tabs.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { databasePath } from "../../lib/api";
   import { formatCount } from "../../lib/format";
@@ -20,7 +19,7 @@
   import { watchSubscriptions } from "../subscriptions/subscriptions";
   import { attention } from "./attention.svelte";
   import TaskTypePicker from "./TaskTypePicker.svelte";
-  import { GROUPS, taskKind, taskTabs } from "./kinds";
+  import { GROUPS, taskKind } from "./kinds";
   import { describeTask, describeTarget, type TaskInfo } from "./targets";
   import TaskRow from "./TaskRow.svelte";
   import { summarizeTasks, taskKey, withHealth, type Row, type TaskList } from "./tasks";
@@ -77,7 +76,6 @@
 </script>
 
 <div class="view">
-  {#if database && may("admin")}<Tabs label="Tasks" tabs={taskTabs()} />{/if}
   <div class="bar">
     {#if database && may("write")}<button class="button main" onclick={() => (showTypePicker = true)}>
         <Plus size={15} /> New task

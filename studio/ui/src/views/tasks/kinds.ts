@@ -95,9 +95,3 @@ export function taskLink(t: Task, tab = ""): string {
   return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
 }
 
-// taskTabs returns the titles, by path, of the task-related views of a database that the user may
-// open.
-export const taskTabs = (): Record<string, string> => ({
-  tasks: "All tasks",
-  ...(may("admin") && { "connection-strings": "Connection strings", definitions: "Definitions" }),
-});
