@@ -150,7 +150,7 @@ layers: ## check imports against internal/archtest/layers.txt, and the links in 
 .PHONY: golden
 golden: ## rewrite the golden files; review the diff
 	go test -count=1 $(TAGS) $(call packages-with,flag.Bool."update") -update
-	go test -count=1 -run Guides ./test/e2e -update
+	go test -count=1 -run Manual ./test/e2e -update
 	git diff --stat
 
 ## --- the Studio

@@ -26,8 +26,9 @@ type Options struct {
 	// closed.
 	Dir string
 	// Settings holds server settings by their dotted names, such as
-	// "Storage.MaxTransactionSizeInMb"; docs/settings.md lists them. An embedded node reads neither
-	// environment variables nor settings files, and it ignores settings for network addresses.
+	// "Storage.MaxTransactionSizeInMb"; docs/reference/settings.md lists them. An embedded node
+	// reads neither environment variables nor settings files, and it ignores settings for network
+	// addresses.
 	//
 	// Settings may include "Master.Key". The rookery binary accepts that key only from an
 	// environment variable, because other users could read it on the command line or in a settings

@@ -1,4 +1,4 @@
-# Benchmarks. The Makefile includes this file; docs/benchmarks.md describes the method.
+# Benchmarks. The Makefile includes this file; docs/reference/benchmarks.md describes the method.
 #
 # The "peers" are the other storage engines and servers that Rookery is compared with, such as
 # bbolt, Pebble and PostgreSQL. A "bare server" is a net/http server without a database, and

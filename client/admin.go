@@ -13,7 +13,7 @@ import (
 // DatabaseOptions configures a new database. The zero value selects the defaults.
 type DatabaseOptions struct {
 	ReplicationFactor int               // number of nodes that hold the database; 0 means 1
-	Settings          map[string]string // database settings by dotted name; see docs/settings.md
+	Settings          map[string]string // database settings by dotted name; see docs/reference/settings.md
 }
 
 // CreateDatabase creates a database. When it returns, the database is known to the nodes of the

@@ -46,7 +46,7 @@ type Lock struct {
 	expiryTimer *time.Timer
 }
 
-// lockValue is the compare-exchange value that represents a lock. docs/guides/locks.md documents
+// lockValue is the compare-exchange value that represents a lock. docs/develop/locks.md documents
 // the format for other clients.
 type lockValue struct {
 	Token     string // identifies one acquisition

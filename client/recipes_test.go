@@ -15,15 +15,15 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// The tests in this file run copies of code blocks from docs/client.md. This test checks that each
-// copy matches its block, apart from white space.
+// The tests in this file run copies of code blocks from docs/develop/go-client.md. This test checks
+// that each copy matches its block, apart from white space.
 func TestRecipes_MatchManual(t *testing.T) {
 	readCollapsingSpace := func(name string) string {
 		text, err := os.ReadFile(name)
 		must(t, err)
 		return strings.Join(strings.Fields(string(text)), " ")
 	}
-	manual, source := readCollapsingSpace("../docs/client.md"), readCollapsingSpace("recipes_test.go")
+	manual, source := readCollapsingSpace("../docs/develop/go-client.md"), readCollapsingSpace("recipes_test.go")
 	for _, heading := range []string{"Numbers without gaps", "Replace a document", "Build a query", "Define an index"} {
 		block := regexp.MustCompile("(?s)# " + heading + ".*?```go(.*?)```").FindStringSubmatch(manual)
 		if block == nil || !strings.Contains(source, block[1]) {
@@ -39,8 +39,8 @@ type bill struct {
 	Order int
 }
 
-// issue stores invoice under the next invoice number. Its body is a code block of docs/client.md,
-// and must stay identical to it.
+// issue stores invoice under the next invoice number. Its body is a code block of
+// docs/develop/go-client.md, and must stay identical to it.
 func issue(ctx context.Context, store *client.Store, invoice any) error {
 	for range 100 {
 		last, _, err := client.LoadValue[int](ctx, store, "last-invoice") // 0 before the first

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Headers of retryable writes; see docs/http.md.
+// Headers of retryable writes; see docs/reference/http/README.md.
 const (
 	writeIDHeader  = "Rookery-Write-Id"
 	triedHeader    = "Rookery-Tried-Nodes"

@@ -8,5 +8,5 @@ import "embed"
 
 // Pages holds the Markdown source of every page, by its path relative to this directory.
 //
-//go:embed *.md */*.md
+//go:embed *.md */*.md */*/*.md
 var Pages embed.FS

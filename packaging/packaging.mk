@@ -1,4 +1,4 @@
-# Installation packages. The Makefile includes this file; see docs/install.md.
+# Installation packages. The Makefile includes this file; see docs/start/install.md.
 
 IMAGE ?= rookery:latest
 MAINTAINER ?= Rookery maintainers <maintainers@rookery.invalid>

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"path"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
@@ -12,9 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestParseHeadings_SkipsCodeBlocks(t *testing.T) {
-	got := parseHeadings("# Title\r\n\n#hash\n```sh\n# a comment\n```\n### `GET /x`")
-	if diff := cmp.Diff(got, []string{"Title", "`GET /x`"}); diff != "" {
+func TestSplitSections_SkipsCodeBlocks(t *testing.T) {
+	headings, texts := splitSections("# Title\r\n\n#hash\n```sh\n# a comment\n```\n### `GET /x`")
+	if diff := cmp.Diff([][]string{headings, texts}, [][]string{{"Title", "`GET /x`"}, {"\n#hash\n```sh\n# a comment\n```\n", ""}}); diff != "" {
 		t.Errorf("(-got +want):\n%s", diff)
 	}
 }
@@ -38,6 +39,9 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 		if anchors[p.Path] = true; len(p.Headings) == 0 {
 			t.Errorf("docs/%s has no title", p.Path)
 		}
+		if p.Group == "" && p.Path != indexPage && path.Dir(path.Dir(p.Path)) != "internals" {
+			t.Errorf("docs/%s is not listed in docs/%s", p.Path, indexPage)
+		}
 		for _, heading := range p.Headings {
 			anchors[p.Path+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")] = true
 		}
@@ -56,11 +60,11 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 		}
 	}
 
-	if w := fetch(manualPath + "guides/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") ||
+	if w := fetch(manualPath + "start/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") ||
 		w.Header().Get("Content-Type") != "text/markdown; charset=utf-8" {
 		t.Errorf("GET of a manual page returned status %d with headers %v, want Markdown", w.Code, w.Header())
 	}
-	for _, name := range []string{"docs.go", "studio/query.png", "../index.html", "guides"} {
+	for _, name := range []string{"docs.go", "images/query.png", "../index.html", "start"} {
 		if w := fetch(manualPath + name); w.Code != http.StatusNotFound {
 			t.Errorf("%s: status %d, want 404", name, w.Code)
 		}

@@ -15,7 +15,6 @@ import (
 // "http" and "put/32". It bounds either the ratio to a baseline that is measured in the same run,
 // or an absolute value in the workload's unit.
 type goal struct {
-	label      string // name of the goal in docs/benchmarks.md; empty for a ratio that is shown but has no target
 	kind, name string
 	// peer is the subject to compare with. If peer and baselineWorkload are both empty, the bounds
 	// apply to Rookery's absolute value instead of a ratio.
@@ -26,101 +25,99 @@ type goal struct {
 	mustBeZero       bool
 }
 
-// goals lists all goals, in the order in which they are printed. E1 to E8 cover the storage engine,
-// H1 to H13 and N1 to N8 a single server, C1 to C7 a cluster, S1 to S4 subscriptions, and B1 to B3
-// backups.
+// goals lists all goals, in the order in which they are printed.
 var goals = []goal{
-	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
-	{label: "E1", kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
-	{label: "E1", kind: "engine", name: workload.Put1, peer: "pebble", atLeast: 1.0},
-	{label: "E2", kind: "engine", name: workload.Put64, peer: "limit", atLeast: 0.55},
-	{label: "E2", kind: "engine", name: workload.Put64, peer: "bbolt", atLeast: 5},
-	{label: "E2", kind: "engine", name: workload.Put64, peer: "pebble", atLeast: 1.25},
-	{label: "E2", kind: "engine", name: workload.Put64, peer: "rocksdb", atLeast: 1.25},
-	{label: "E2", kind: "engine", name: workload.Put512, peer: "pebble", atLeast: 1.2},
-	{label: "E2", kind: "engine", name: workload.P99Put64, atMost: 3},
-	{label: "E3", kind: "engine", name: workload.Bulk, peer: "bbolt", atLeast: 5},
-	{label: "E3", kind: "engine", name: workload.Bulk, peer: "pebble", atLeast: 0.6},
-	{label: "E3", kind: "engine", name: workload.WrittenBulk, atMost: 5},
-	{label: "E3", kind: "engine", name: workload.BulkInOrder, peer: "bbolt", atLeast: 1.25},
-	{label: "E3", kind: "engine", name: workload.BulkInOrder, peer: "lmdb", atLeast: 0.55},
-	{label: "E4", kind: "engine", name: workload.Read1, peer: "bbolt", atLeast: 1.0},
-	{label: "E4", kind: "engine", name: workload.Read8, peer: "bbolt", atLeast: 1.2},
-	{label: "E4", kind: "engine", name: workload.Read8, peer: "lmdb", atLeast: 0.75},
-	{label: "E4", kind: "engine", name: workload.Scan, peer: "bbolt", atLeast: 0.8},
-	{label: "E5", kind: "engine", name: workload.Bytes64, atMost: 1000},
-	{label: "E5", kind: "engine", name: workload.FileLoad, atMost: 1.4},
-	{label: "E5", kind: "engine", name: workload.Memory, peer: "pebble", atMost: 1.1},
-	{label: "E6", kind: "engine", name: workload.Open1, atMost: 100},
-	{label: "E6", kind: "engine", name: workload.Open64, atMost: 100},
-	{label: "E6", kind: "engine", name: workload.OpenAllocs, mustBeZero: true},
-	{label: "E8", kind: "engine", name: workload.Recovery, atLeast: 500},
-	{label: "E8", kind: "engine", name: workload.Check, atLeast: 300},
-	{label: "N1", kind: "http", name: workload.HTTPPut1, peer: "postgres", atLeast: 1.15},
-	{label: "N1", kind: "http", name: workload.HTTPPut1, peer: "durable", atLeast: 0.85},
-	{label: "N2", kind: "http", name: workload.HTTPPut32, peer: "durable", atLeast: 0.85},
-	{label: "N2", kind: "http", name: workload.HTTPPut128, peer: "durable", atLeast: 0.85},
-	{label: "N3", kind: "http", name: workload.HTTPP99, peer: "durable", atMost: 2},
-	{label: "N3", kind: "http", name: workload.HTTPStall, atMost: 100},
-	{label: "N4", kind: "http", name: workload.HTTPGet32, peer: "nethttp", atLeast: 0.92},
-	{label: "N5", kind: "http", name: workload.HTTPFind32, peer: "postgres", atLeast: 3},
-	{label: "N6", kind: "http", name: workload.HTTPBulk1, peer: "postgres", atLeast: 3},
-	{label: "N6", kind: "http", name: workload.HTTPBulk1, peer: "mongodb", atLeast: 3},
-	{label: "N6", kind: "http", name: workload.HTTPBulk4, peer: "postgres", atLeast: 3},
-	{label: "N6", kind: "http", name: workload.HTTPBulk4, peer: "mongodb", atLeast: 3},
-	{label: "N7", kind: "http", name: workload.HTTPIndex1M, peer: "postgres", atLeast: 0.6},
-	{label: "N8", kind: "http", name: workload.HTTPPatchAll, peer: "postgres", atLeast: 2},
+	{kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
+	{kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
+	{kind: "engine", name: workload.Put1, peer: "pebble", atLeast: 1.0},
+	{kind: "engine", name: workload.Put64, peer: "limit", atLeast: 0.55},
+	{kind: "engine", name: workload.Put64, peer: "bbolt", atLeast: 5},
+	{kind: "engine", name: workload.Put64, peer: "pebble", atLeast: 1.25},
+	{kind: "engine", name: workload.Put64, peer: "rocksdb", atLeast: 1.25},
+	{kind: "engine", name: workload.Put512, peer: "pebble", atLeast: 1.2},
+	{kind: "engine", name: workload.P99Put64, atMost: 3},
+	{kind: "engine", name: workload.Bulk, peer: "bbolt", atLeast: 5},
+	{kind: "engine", name: workload.Bulk, peer: "pebble", atLeast: 0.6},
+	{kind: "engine", name: workload.WrittenBulk, atMost: 5},
+	{kind: "engine", name: workload.BulkInOrder, peer: "bbolt", atLeast: 1.25},
+	{kind: "engine", name: workload.BulkInOrder, peer: "lmdb", atLeast: 0.55},
+	{kind: "engine", name: workload.Read1, peer: "bbolt", atLeast: 1.0},
+	{kind: "engine", name: workload.Read8, peer: "bbolt", atLeast: 1.2},
+	{kind: "engine", name: workload.Read8, peer: "lmdb", atLeast: 0.75},
+	{kind: "engine", name: workload.Scan, peer: "bbolt", atLeast: 0.8},
+	{kind: "engine", name: workload.Bytes64, atMost: 1000},
+	{kind: "engine", name: workload.FileLoad, atMost: 1.4},
+	{kind: "engine", name: workload.Memory, peer: "pebble", atMost: 1.1},
+	{kind: "engine", name: workload.Open1, atMost: 100},
+	{kind: "engine", name: workload.Open64, atMost: 100},
+	{kind: "engine", name: workload.OpenAllocs, mustBeZero: true},
+	{kind: "engine", name: workload.Recovery, atLeast: 500},
+	{kind: "engine", name: workload.Check, atLeast: 300},
+	{kind: "http", name: workload.HTTPPut1, peer: "postgres", atLeast: 1.15},
+	{kind: "http", name: workload.HTTPPut1, peer: "durable", atLeast: 0.85},
+	{kind: "http", name: workload.HTTPPut32, peer: "durable", atLeast: 0.85},
+	{kind: "http", name: workload.HTTPPut128, peer: "durable", atLeast: 0.85},
+	{kind: "http", name: workload.HTTPP99, peer: "durable", atMost: 2},
+	{kind: "http", name: workload.HTTPStall, atMost: 100},
+	{kind: "http", name: workload.HTTPGet32, peer: "nethttp", atLeast: 0.92},
+	{kind: "http", name: workload.HTTPFind32, peer: "postgres", atLeast: 3},
+	{kind: "http", name: workload.HTTPBulk1, peer: "postgres", atLeast: 3},
+	{kind: "http", name: workload.HTTPBulk1, peer: "mongodb", atLeast: 3},
+	{kind: "http", name: workload.HTTPBulk4, peer: "postgres", atLeast: 3},
+	{kind: "http", name: workload.HTTPBulk4, peer: "mongodb", atLeast: 3},
+	{kind: "http", name: workload.HTTPIndex1M, peer: "postgres", atLeast: 0.6},
+	{kind: "http", name: workload.HTTPPatchAll, peer: "postgres", atLeast: 2},
 	{kind: "http", name: workload.HTTPPutRevisions, baselineWorkload: workload.HTTPPut32},
-	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "postgres", atLeast: 1.5},
-	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "mariadb", atLeast: 1.2},
-	{label: "H2", kind: "http", name: workload.HTTPGet32, peer: "postgres", atLeast: 1.1},
-	{label: "H2", kind: "http", name: workload.HTTPGet304, baselineWorkload: workload.HTTPGet32, atLeast: 1.0},
-	{label: "H2", kind: "http", name: workload.HTTPGet1M, peer: "postgres", atLeast: 1.7},
-	{label: "H3", kind: "http", name: workload.HTTPBulk1M, peer: "postgres", atLeast: 2.5},
-	{label: "H4", kind: "http", name: workload.HTTPBatch100, baselineWorkload: workload.HTTPBulk1, atLeast: 0.6},
-	{label: "H6", kind: "http", name: workload.HTTPIndexLINQ, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.7},
-	{label: "H6", kind: "http", name: workload.HTTPIndexJS, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.35},
-	{label: "H6", kind: "text", name: workload.TextIndex, peer: "bleve", atLeast: 5},
+	{kind: "http", name: workload.HTTPPut32, peer: "postgres", atLeast: 1.5},
+	{kind: "http", name: workload.HTTPPut32, peer: "mariadb", atLeast: 1.2},
+	{kind: "http", name: workload.HTTPGet32, peer: "postgres", atLeast: 1.1},
+	{kind: "http", name: workload.HTTPGet304, baselineWorkload: workload.HTTPGet32, atLeast: 1.0},
+	{kind: "http", name: workload.HTTPGet1M, peer: "postgres", atLeast: 1.7},
+	{kind: "http", name: workload.HTTPBulk1M, peer: "postgres", atLeast: 2.5},
+	{kind: "http", name: workload.HTTPBatch100, baselineWorkload: workload.HTTPBulk1, atLeast: 0.6},
+	{kind: "http", name: workload.HTTPIndexLINQ, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.7},
+	{kind: "http", name: workload.HTTPIndexJS, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.35},
+	{kind: "text", name: workload.TextIndex, peer: "bleve", atLeast: 5},
 	{kind: "text", name: workload.TextSearch, peer: "bleve"},
-	{label: "H7", kind: "http", name: workload.HTTPGroup, peer: "postgres", atMost: 1.0 / 40},
-	{label: "H7", kind: "http", name: workload.HTTPGroup1M, peer: "postgres", atMost: 1.0 / 400},
-	{label: "H8", kind: "http", name: workload.HTTPPatch100, atLeast: 15_000},
-	{label: "H8", kind: "http", name: workload.HTTPPatchAll, atLeast: 30_000},
-	{label: "H9", kind: "http", name: workload.MemoryAfter, peer: "postgres", atMost: 0.3},
-	{label: "H9", kind: "http", name: workload.MemoryIdle, atMost: 62.9}, // in MB; equals 60 MiB
-	{label: "H9", kind: "http", name: workload.ServerDisk, peer: "postgres", atMost: 1.0},
-	{label: "H11", kind: "http", name: workload.ServerStart, atMost: 100},
-	{label: "H11", kind: "http", name: workload.Restart, atMost: 2000},
-	{label: "H13", kind: "http", name: workload.HTTPPutIndexed, baselineWorkload: workload.HTTPPut32, atLeast: 0.6},
-	{label: "H13", kind: "http", name: workload.HTTPFresh, atMost: 100},
-	{label: "C1", kind: "cluster", name: workload.KillGap, atMost: 100},
-	{label: "C1", kind: "cluster", name: workload.KillErrors, mustBeZero: true},
-	{label: "C2", kind: "cluster", name: workload.StopGap, atMost: 1000},
-	{label: "C2", kind: "cluster", name: workload.StopErrors, mustBeZero: true},
-	{label: "C3", kind: "cluster", name: workload.Raft32, peer: "etcd", atLeast: 1.5},
-	{label: "C3", kind: "cluster", name: workload.Raft256, peer: "etcd", atLeast: 1.5},
-	{label: "C4", kind: "cluster", name: workload.PutLocal, peer: "mongodb", atLeast: 1.5},
-	{label: "C4", kind: "cluster", name: workload.PutMajority, peer: "mongodb", atLeast: 1.5},
-	{label: "C5", kind: "cluster", name: workload.LagMedian, baselineWorkload: workload.LagBaselineMedian, atMost: 1},
-	{label: "C5", kind: "cluster", name: workload.LagP99, baselineWorkload: workload.LagBaselineP99, atMost: 1},
-	{label: "C6", kind: "cluster", name: workload.CatchUp, baselineWorkload: workload.BulkUnreplicated, atLeast: 0.8},
-	{label: "C7", kind: "cluster", name: workload.PutSlowMember, baselineWorkload: workload.PutMajority, atLeast: 0.95},
-	{label: "S1", kind: "subscriptions", name: workload.CommitMedian, atMost: 5},
-	{label: "S1", kind: "subscriptions", name: workload.CommitP99, atMost: 25},
-	{label: "S1", kind: "subscriptions", name: workload.WriteMedian, atMost: 5},
-	{label: "S1", kind: "subscriptions", name: workload.WriteP99, atMost: 25},
-	{label: "S2", kind: "subscriptions", name: workload.ReadRaw, peer: "mongodb", atLeast: 2},
-	{label: "S2", kind: "subscriptions", name: workload.ReadDecoded, peer: "mongodb", atLeast: 2},
-	{label: "S3", kind: "subscriptions", name: workload.Workers4, baselineWorkload: workload.Workers1, atLeast: 3},
-	{label: "S4", kind: "subscriptions", name: workload.BacklogSteady, atLeast: 0.7},
+	{kind: "http", name: workload.HTTPGroup, peer: "postgres", atMost: 1.0 / 40},
+	{kind: "http", name: workload.HTTPGroup1M, peer: "postgres", atMost: 1.0 / 400},
+	{kind: "http", name: workload.HTTPPatch100, atLeast: 15_000},
+	{kind: "http", name: workload.HTTPPatchAll, atLeast: 30_000},
+	{kind: "http", name: workload.MemoryAfter, peer: "postgres", atMost: 0.3},
+	{kind: "http", name: workload.MemoryIdle, atMost: 62.9}, // in MB; equals 60 MiB
+	{kind: "http", name: workload.ServerDisk, peer: "postgres", atMost: 1.0},
+	{kind: "http", name: workload.ServerStart, atMost: 100},
+	{kind: "http", name: workload.Restart, atMost: 2000},
+	{kind: "http", name: workload.HTTPPutIndexed, baselineWorkload: workload.HTTPPut32, atLeast: 0.6},
+	{kind: "http", name: workload.HTTPFresh, atMost: 100},
+	{kind: "cluster", name: workload.KillGap, atMost: 100},
+	{kind: "cluster", name: workload.KillErrors, mustBeZero: true},
+	{kind: "cluster", name: workload.StopGap, atMost: 1000},
+	{kind: "cluster", name: workload.StopErrors, mustBeZero: true},
+	{kind: "cluster", name: workload.Raft32, peer: "etcd", atLeast: 1.5},
+	{kind: "cluster", name: workload.Raft256, peer: "etcd", atLeast: 1.5},
+	{kind: "cluster", name: workload.PutLocal, peer: "mongodb", atLeast: 1.5},
+	{kind: "cluster", name: workload.PutMajority, peer: "mongodb", atLeast: 1.5},
+	{kind: "cluster", name: workload.LagMedian, baselineWorkload: workload.LagBaselineMedian, atMost: 1},
+	{kind: "cluster", name: workload.LagP99, baselineWorkload: workload.LagBaselineP99, atMost: 1},
+	{kind: "cluster", name: workload.CatchUp, baselineWorkload: workload.BulkUnreplicated, atLeast: 0.8},
+	{kind: "cluster", name: workload.PutSlowMember, baselineWorkload: workload.PutMajority, atLeast: 0.95},
+	{kind: "subscriptions", name: workload.CommitMedian, atMost: 5},
+	{kind: "subscriptions", name: workload.CommitP99, atMost: 25},
+	{kind: "subscriptions", name: workload.WriteMedian, atMost: 5},
+	{kind: "subscriptions", name: workload.WriteP99, atMost: 25},
+	{kind: "subscriptions", name: workload.ReadRaw, peer: "mongodb", atLeast: 2},
+	{kind: "subscriptions", name: workload.ReadDecoded, peer: "mongodb", atLeast: 2},
+	{kind: "subscriptions", name: workload.Workers4, baselineWorkload: workload.Workers1, atLeast: 3},
+	{kind: "subscriptions", name: workload.BacklogSteady, atLeast: 0.7},
 	{kind: "subscriptions", name: workload.PutMany, baselineWorkload: workload.PutBaseline},
 	{kind: "subscriptions", name: workload.PutManyWorkers, baselineWorkload: workload.PutBaseline},
-	{label: "B1", kind: "backups", name: workload.BackupSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
-	{label: "B1", kind: "backups", name: workload.RestoreSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
-	{label: "B2", kind: "backups", name: workload.BackupLogical, peer: "postgres", atLeast: 2},
-	{label: "B2", kind: "backups", name: workload.RestoreLogical, peer: "postgres", atLeast: 2},
-	{label: "B3", kind: "backups", name: workload.BackupP99During, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
-	{label: "B3", kind: "backups", name: workload.BackupP99Log, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
+	{kind: "backups", name: workload.BackupSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
+	{kind: "backups", name: workload.RestoreSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
+	{kind: "backups", name: workload.BackupLogical, peer: "postgres", atLeast: 2},
+	{kind: "backups", name: workload.RestoreLogical, peer: "postgres", atLeast: 2},
+	{kind: "backups", name: workload.BackupP99During, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
+	{kind: "backups", name: workload.BackupP99Log, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
 	{kind: "etl", name: workload.ETLPostgres, baselineWorkload: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLPostgresJS, baselineWorkload: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLPostgresReplace, baselineWorkload: workload.ETLCopy},
@@ -138,11 +135,10 @@ var unavailablePeers = []string{"lmdb", "rocksdb", "mariadb"}
 // measurement may be an average, so it need not be exactly zero.
 const zeroThreshold = 0.01
 
-// goalResult is the outcome of one goal. Goal is the goal's label, and Against names the peer or
+// goalResult is the outcome of one goal. Against names the peer or
 // workload that Rookery is compared with. Verdict is "reached", "missed", "not on this machine" for
 // one of unavailablePeers, or empty if the goal has no bound.
 type goalResult struct {
-	Goal    string  `json:"goal,omitempty"`
 	Kind    string  `json:"kind"`
 	Name    string  `json:"name"`
 	Against string  `json:"against,omitempty"`
@@ -156,7 +152,7 @@ type goalResult struct {
 func evaluateGoals(measurements []measurement) []goalResult {
 	var results []goalResult
 	for _, g := range goals {
-		result := goalResult{Goal: g.label, Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.formatBound()}
+		result := goalResult{Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.formatBound()}
 		rookeryRounds := usableRounds(measurements, g.kind, g.name, "rookery")
 		if len(rookeryRounds) == 0 {
 			continue
@@ -223,13 +219,13 @@ func (g goal) evaluate(value float64) string {
 func printGoalResults(w io.Writer, results []goalResult) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "goal\trookery\tagainst\tfigure\twanted\t\t")
+	fmt.Fprintln(table, "rookery\tagainst\tfigure\twanted\t\t")
 	for _, result := range results {
 		figure := workload.FormatNumber(result.Figure)
 		if result.Figure == 0 && result.Verdict != "reached" {
 			figure = ""
 		}
-		fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\t%s\t%s\t\n", result.Goal, result.Kind, result.Name, result.Against, figure, result.Wanted, result.Verdict)
+		fmt.Fprintf(table, "%s %s\t%s\t%s\t%s\t%s\t\n", result.Kind, result.Name, result.Against, figure, result.Wanted, result.Verdict)
 	}
 	return table.Flush()
 }

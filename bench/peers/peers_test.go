@@ -105,13 +105,13 @@ func TestEvaluateGoals_ReportsReachedAndMissed(t *testing.T) {
 		onServer(workload.HTTPBulk1, 400), onServer(workload.HTTPBatch100, 300),
 	})
 	want := []goalResult{
-		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "limit", Figure: 0.5, Wanted: ">= 0.55", Verdict: "missed"},
-		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "bbolt", Figure: 5, Wanted: ">= 5", Verdict: "reached"},
-		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "rocksdb", Wanted: ">= 1.25", Verdict: "not on this machine"},
-		{Goal: "E5", Kind: "engine", Name: workload.Memory, Against: "pebble", Figure: 300.0 / 290, Wanted: "<= 1.1", Verdict: "reached"},
-		{Goal: "E6", Kind: "engine", Name: workload.Open1, Figure: 120, Wanted: "<= 100", Verdict: "missed"},
-		{Goal: "E6", Kind: "engine", Name: workload.OpenAllocs, Figure: 0.001, Wanted: "0", Verdict: "reached"},
-		{Goal: "H4", Kind: "http", Name: workload.HTTPBatch100, Against: "own bulk/1", Figure: 0.75, Wanted: ">= 0.6", Verdict: "reached"},
+		{Kind: "engine", Name: workload.Put64, Against: "limit", Figure: 0.5, Wanted: ">= 0.55", Verdict: "missed"},
+		{Kind: "engine", Name: workload.Put64, Against: "bbolt", Figure: 5, Wanted: ">= 5", Verdict: "reached"},
+		{Kind: "engine", Name: workload.Put64, Against: "rocksdb", Wanted: ">= 1.25", Verdict: "not on this machine"},
+		{Kind: "engine", Name: workload.Memory, Against: "pebble", Figure: 300.0 / 290, Wanted: "<= 1.1", Verdict: "reached"},
+		{Kind: "engine", Name: workload.Open1, Figure: 120, Wanted: "<= 100", Verdict: "missed"},
+		{Kind: "engine", Name: workload.OpenAllocs, Figure: 0.001, Wanted: "0", Verdict: "reached"},
+		{Kind: "http", Name: workload.HTTPBatch100, Against: "own bulk/1", Figure: 0.75, Wanted: ">= 0.6", Verdict: "reached"},
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("evaluateGoals() = %+v\nwant %+v", got, want)

@@ -9,6 +9,6 @@
 // of 16 bytes.
 //
 // The ID is padded, encrypted with AES-SIV (RFC 5297), which is deterministic and authenticated,
-// and encoded in Base58. The format is specified in docs/format/masked-id.md. The package depends
-// only on the standard library, and does not need a server.
+// and encoded in Base58. The format is specified in docs/internals/format/masked-id.md. The package
+// depends only on the standard library, and does not need a server.
 package mask

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestFormat_MatchesDocumentation checks docs/format/masked-id.md against the code.
+// TestFormat_MatchesDocumentation checks docs/internals/format/masked-id.md against the code.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../docs/format/masked-id.md")
+	page, err := os.ReadFile("../../docs/internals/format/masked-id.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		"`" + base58Alphabet + "`", "`" + example + "`",
 	} {
 		if !strings.Contains(string(page), line) {
-			t.Errorf("docs/format/masked-id.md lacks %q", line)
+			t.Errorf("docs/internals/format/masked-id.md lacks %q", line)
 		}
 	}
 }

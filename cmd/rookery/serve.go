@@ -26,7 +26,7 @@ func newServeCommand() *cobra.Command {
 		Long: `Start the server. Stop it with Ctrl-C, SIGTERM, or "shutdown" on standard input.
 
 Settings come from the environment (ROOKERY_…), a settings file (--config-path FILE) and the command line. Later sources
-override earlier ones. See docs/settings.md for all settings. The most common:
+override earlier ones. See docs/reference/settings.md for all settings. The most common:
 
   --ServerUrl=http://127.0.0.1:8080   address to listen on; port 0 picks a free port
   --DataDir=DIR                       data directory

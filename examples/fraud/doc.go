@@ -5,5 +5,5 @@
 // updates it in a few steps per payment, however many payments exist. A single query then fetches
 // the profile that [Judge] needs. [Payments] generates sample data, including fraudulent payments.
 //
-// docs/guides/fraud-detection.md walks through the example.
+// docs/develop/fraud-detection.md walks through the example.
 package fraud

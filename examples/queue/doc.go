@@ -4,6 +4,6 @@
 // [Queue.Create] defines the queue, [Queue.Send] is the producer, and [Queue.Work] is the worker.
 // The demo directory has a program that runs them.
 //
-// docs/guides/queues.md explains the example, and a test checks that the code in the guide matches
+// docs/develop/queues.md explains the example, and a test checks that the code in the guide matches
 // this package.
 package queue

@@ -1,5 +1,5 @@
 // Package webhook is an example of a receiver for Rookery's webhooks. It depends only on the
-// standard library. docs/guides/webhooks.md explains it.
+// standard library. docs/develop/webhooks.md explains it.
 package webhook
 
 import (

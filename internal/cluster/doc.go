@@ -61,5 +61,5 @@
 // Raft loop, so the loop must never acquire it.
 //
 // DESIGN.md lists the goroutines, the crash points and the rejected alternatives.
-// docs/format/raft.md describes the stored format.
+// docs/internals/format/raft.md describes the stored format.
 package cluster

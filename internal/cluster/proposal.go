@@ -40,7 +40,7 @@ const (
 	commandVersion = 6
 )
 
-// envelope is the form of a proposal in the log. It is documented in docs/format/raft.md.
+// envelope is the form of a proposal in the log. It is documented in docs/internals/format/raft.md.
 type envelope[C any] struct {
 	commandHeader
 	Command C

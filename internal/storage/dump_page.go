@@ -103,7 +103,7 @@ func (tx *ReadTx) findRunStart(no PageNo) (PageNo, error) {
 	return no, nil
 }
 
-// format formats the header, with the field names and order of docs/format/page.md.
+// format formats the header, with the field names and order of docs/internals/format/page.md.
 func (h *pageHeader) format(no PageNo) string {
 	p := h.bytes[:]
 	if h.first != no {

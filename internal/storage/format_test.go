@@ -62,7 +62,7 @@ func FuzzDecodeHeader(f *testing.F) {
 	})
 }
 
-// The offsets in docs/format must match the constants in the code.
+// The offsets in docs/internals/format must match the constants in the code.
 func TestFormat_MatchesDocumentedOffsets(t *testing.T) {
 	checkOffsets := func(file string, want []string) {
 		t.Helper()
@@ -84,7 +84,7 @@ func TestFormat_MatchesDocumentedOffsets(t *testing.T) {
 // the size, and the first word of the field's description.
 func documentedOffsets(t *testing.T, file string) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/format/" + file)
+	text, err := os.ReadFile("../../docs/internals/format/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ const swapVersion = 1
 // swapMagic starts a marker. It is "rookswp1" as a little-endian integer.
 const swapMagic uint64 = 0x317077736b6f6f72
 
-// Field offsets in the marker, as documented in docs/format/swap.md. All integers are
+// Field offsets in the marker, as documented in docs/internals/format/swap.md. All integers are
 // little-endian, and unlisted bytes are zero. The magic, version and checksum must keep their
 // offsets in all future versions.
 const (

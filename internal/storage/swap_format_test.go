@@ -47,9 +47,9 @@ func FuzzDecodeSwap(f *testing.F) {
 	})
 }
 
-// The table in docs/format/swap.md must match the field offsets in swap_format.go.
+// The table in docs/internals/format/swap.md must match the field offsets in swap_format.go.
 func TestSwapMarker_MatchesDocumentedOffsets(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/format/swap.md")
+	doc, err := os.ReadFile("../../docs/internals/format/swap.md")
 	if err != nil {
 		t.Fatal(err)
 	}

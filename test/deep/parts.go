@@ -75,7 +75,7 @@ var parts = []part{
 		description: "clusters replicate both ways without sending changes back, also through a firewall or a tunnel, and while " +
 			"nodes fail; sinks get only what their hub allows",
 		packages: []string{binaryPackage, "./test/replication"},
-		paths:    []string{"docs/firewall.md"},
+		paths:    []string{"docs/operate/network.md"},
 		targets:  []string{"external"},
 		duration: 2 * time.Minute,
 	},

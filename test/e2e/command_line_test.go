@@ -104,7 +104,7 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 
 // raiseFormatVersion writes a later format version, with a matching checksum, into every header
 // file. It returns the number of files. The offsets of version and checksum are the same in all
-// versions; see docs/format.
+// versions; see docs/internals/format.
 func raiseFormatVersion(t *testing.T, dir string) int {
 	t.Helper()
 	const versionOffset, checksumOffset, headerBytes = 8, 4088, 4096

@@ -20,7 +20,7 @@ import (
 // lists them as "<ID>,<Company>,<Freight>", separated by spaces.
 func queryCurrentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/etl-parquet.md")
+	page, err := os.ReadFile("../../docs/integrate/parquet.md")
 	must(t, err)
 	query := regexp.MustCompile("(?s)```sql\n(.*?)```").FindSubmatch(page)[1]
 	out, err := serverCommand(t, "duckdb", []string{"HOME=" + t.TempDir()}, "-csv", "-noheader", "-c",

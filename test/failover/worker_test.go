@@ -170,7 +170,7 @@ func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 	}
 }
 
-// This test checks what docs/guides/queues.md says about failover, with the example package queue.
+// This test checks what docs/develop/queues.md says about failover, with the example package queue.
 // A worker books a payment, that is, adds it to an account in a transaction. The subscription's
 // owner C is cut off during the booking, and the next owner delivers the payment again. With
 // ordinary transactions, each side of the partition then books it, even if the session waits for a

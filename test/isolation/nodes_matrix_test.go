@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// This test checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
-// anomaly must succeed if and only if the page lists it as possible.
+// This test checks every cell of the multi-node table in docs/develop/isolation.md. The attempt to
+// cause an anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 	table := readMatrix(t, "Several nodes")
 	if testing.Short() {
@@ -34,7 +34,7 @@ func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 				c := &cell{Cluster: cluster.ForSubtest(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
 				c.reset()
 				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
-					t.Errorf("anomaly happened = %t, but docs/isolation.md says possible = %t", happened, possible)
+					t.Errorf("anomaly happened = %t, but docs/develop/isolation.md says possible = %t", happened, possible)
 				}
 			})
 		}

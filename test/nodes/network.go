@@ -198,8 +198,8 @@ func (n *network) awaitPassable(conn net.Conn, f *flow) bool {
 }
 
 // helloRequest is the first message of a connection between nodes
-// (docs/format/cluster-connections.md). All nodes share one IP address, so only this message
-// identifies the caller.
+// (docs/internals/format/cluster-connections.md). All nodes share one IP address, so only this
+// message identifies the caller.
 type helloRequest struct {
 	Service string
 	From    struct{ Address string }

@@ -9,15 +9,19 @@ import (
 	"testing"
 )
 
-// readFirewallDoc returns the page of the manual whose recipes and tables these tests check.
+// readFirewallDoc returns the section of the manual whose recipes and tables these tests check.
 func readFirewallDoc(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/firewall.md")
+	text, err := os.ReadFile("../../docs/operate/network.md")
 	must(t, err)
-	return string(text)
+	_, section, found := strings.Cut(string(text), "\n## Firewalls and tunnels\n")
+	if !found {
+		t.Fatal("the manual has no section on firewalls")
+	}
+	return section
 }
 
-// codeBlocks returns the code blocks of docs/firewall.md in a language.
+// codeBlocks returns the code blocks of docs/operate/network.md in a language.
 func codeBlocks(t *testing.T, language string) (blocks []string) {
 	t.Helper()
 	for _, match := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(readFirewallDoc(t), -1) {

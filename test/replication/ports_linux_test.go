@@ -50,7 +50,7 @@ func (s *server) sockets() (list []socket) {
 }
 
 // listedPorts returns the server's port for each setting that the table of incoming ports in
-// docs/firewall.md marks as "open". The table has one column for secured servers and one for
+// docs/operate/network.md marks as "open". The table has one column for secured servers and one for
 // unsecured servers.
 func (s *server) listedPorts() (ports []string) {
 	s.t.Helper()

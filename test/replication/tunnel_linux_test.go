@@ -69,11 +69,11 @@ func startBehindTunnel(t *testing.T) *server {
 	return s.createShop()
 }
 
-// The test runs the shell blocks of docs/firewall.md. The first line of a block marks it as the
-// command that opens the tunnel ("# tunnel"), or names the side on which it runs ("# inner" or "#
-// outer"). Unlike the manual, the test uses other ports, and both sides share a directory instead
-// of copying files. It does not run in parallel, so that its ports stay free while the tunnel is
-// down.
+// The test runs the shell blocks of docs/operate/network.md. The first line of a block marks it as
+// the command that opens the tunnel ("# tunnel"), or names the side on which it runs ("# inner" or
+// "# outer"). Unlike the manual, the test uses other ports, and both sides share a directory
+// instead of copying files. It does not run in parallel, so that its ports stay free while the
+// tunnel is down.
 func TestTunnel_WorksAsDocumented(t *testing.T) {
 	skipUnlessInstalled(t, "ssh", "ssh-keygen", sshd)
 	dir := startSSH(t)

@@ -1,4 +1,4 @@
-// Command demo runs the queue from docs/guides/queues.md on an embedded server:
+// Command demo runs the queue from docs/develop/queues.md on an embedded server:
 //
 //	go run ./examples/queue/demo
 package main

@@ -20,7 +20,7 @@ func TestGuide_MatchesCodeAndOutput(t *testing.T) {
 		}
 		return strings.ReplaceAll(string(text), "\r", "")
 	}
-	guide, code := read("../../../docs/guides/queues.md"), read("../queue.go")
+	guide, code := read("../../../docs/develop/queues.md"), read("../queue.go")
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(blocks) < 4 {
 		t.Errorf("the guide has %d Go code blocks, want at least 4", len(blocks))

@@ -13,7 +13,7 @@ import (
 // must not continue to write under its old entry then: other replicas may have that entry with a
 // higher etag, and would take its new writes for ones that they already have. Such a replica starts
 // an epoch, which means that it writes under a new ID from then on (Riak calls this an actor epoch;
-// see docs/adr/0106).
+// see docs/internals/adr/0106).
 //
 // The ID of an epoch consists of a prefix of the replica's ID, a marker and random characters. To
 // bound their size, vectors keep only the EpochsMax epochs of a replica that have the highest
@@ -164,7 +164,7 @@ func areEpochsOfSameReplica(a, b Entry) bool {
 
 // compareEpochAge orders the epochs of a replica from the oldest to the newest. A later epoch has
 // higher etags, because the etags of each epoch start at the current time in Unix microseconds
-// (docs/adr/0106). The ID breaks ties.
+// (docs/internals/adr/0106). The ID breaks ties.
 func compareEpochAge(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }

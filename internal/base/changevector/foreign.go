@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// This file supports replication between database groups (docs/adr/0101). A group is the set of a
-// database's replicas in one cluster, and an item is anything that is replicated, such as a
-// document or a tombstone.
+// This file supports replication between database groups (docs/internals/adr/0101). A group is the
+// set of a database's replicas in one cluster, and an item is anything that is replicated, such as
+// a document or a tombstone.
 //
 // The vector of an item that came from another group has entries whose tags belong to no node. Two
 // parts can be derived from such a vector; a write made in this group belongs to both:

@@ -2,8 +2,8 @@
 // Printing a document is a copy, and looking up a field needs no parsing.
 //
 // Start at [Parser.Append] (parse.go), which encodes JSON text, and at [Value.Field] (field.go),
-// which reads it. The encoding is described in format.go and docs/format/jsondoc.md, and its
-// rationale in docs/adr/0003-jsondoc.md.
+// which reads it. The encoding is described in format.go and docs/internals/format/jsondoc.md, and
+// its rationale in docs/internals/adr/0003-jsondoc.md.
 //
 // # Terms
 //

@@ -14,7 +14,7 @@ import (
 )
 
 // formatPage is the page that documents the format.
-const formatPage = "../../../docs/format/jsondoc.md"
+const formatPage = "../../../docs/internals/format/jsondoc.md"
 
 // TestFormat_MatchesDocumentation checks the examples in formatPage against the code. Each example
 // is a line with JSON in backquotes, followed by a block of hexadecimal bytes in which "|" starts a

@@ -7,8 +7,8 @@ import (
 )
 
 // messageVersion is the version of the gossip message format, which
-// docs/format/cluster-connections.md also describes. It is unrelated to the versions of statuses.
-// Numbers without a size are uvarints.
+// docs/internals/format/cluster-connections.md also describes. It is unrelated to the versions of
+// statuses. Numbers without a size are uvarints.
 //
 //	1 byte   format version, 1
 //	1 byte   1: the digest entries are the sender's full digest; 0: they request newer statuses

@@ -8,7 +8,7 @@ import (
 )
 
 // diskStallState tracks a stalled disk. Heartbeats do not touch the disk, so the library would let
-// a node with a stalled disk lead forever (docs/adr/0075).
+// a node with a stalled disk lead forever (docs/internals/adr/0075).
 //
 // A leader with a stalled disk transfers leadership. A follower with a stalled disk neither accepts
 // a transfer nor starts an election. It still votes, and it does campaign in the end if no other

@@ -8,8 +8,8 @@
 //
 // The log is a tree that maps Raft indexes to entries, without gaps. It starts after the compaction
 // point, which is the last entry that was compacted away, and ends at the last index; Store also
-// keeps both bounds in memory. format.go defines the stored format, which docs/format/raft.md also
-// describes.
+// keeps both bounds in memory. format.go defines the stored format, which
+// docs/internals/format/raft.md also describes.
 //
 // A Store is used by one goroutine, the Raft loop. The package starts no goroutines, has no locks,
 // and does not interpret entries.

@@ -24,7 +24,8 @@ const (
 	newestFormatVersion        = 8 // with cluster version 5 or later
 )
 
-// storedState is the form of a State in snapshots. It is documented in docs/format/raft.md.
+// storedState is the form of a State in snapshots. It is documented in
+// docs/internals/format/raft.md.
 type storedState struct {
 	Version        int
 	ClusterVersion int `json:",omitempty"`

@@ -4,7 +4,8 @@
 // Start at Apply (apply.go), a pure function that computes the next State from the current one and
 // a Command (command.go). A State is immutable (state.go): each command copies the parts that it
 // changes, and shares the rest. A method whose name starts with "with" returns such a copy.
-// codec.go encodes a State for Raft snapshots, in the format that docs/format/raft.md describes.
+// codec.go encodes a State for Raft snapshots, in the format that docs/internals/format/raft.md
+// describes.
 //
 // A database record is the JSON object that clients read and write. This package interprets a few
 // of its properties, such as Disabled and Topology. All others are opaque: it stores them, and

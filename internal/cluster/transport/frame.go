@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// A message consists of one or more frames, as docs/format/cluster-connections.md also describes.
-// Numbers are big endian.
+// A message consists of one or more frames, as docs/internals/format/cluster-connections.md also
+// describes. Numbers are big endian.
 //
 //	off  bytes  what
 //	  0      4  length of the body, at most 1 MiB

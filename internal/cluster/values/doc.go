@@ -19,7 +19,7 @@
 //
 // The data of an encrypted database is sealed (encrypted) before it enters the log, and opened
 // (decrypted) by its reader, so Writer.Apply needs no key; see sealing.go.
-// docs/format/cluster-values.md describes the stored format.
+// docs/internals/format/cluster-values.md describes the stored format.
 //
 // Only the Raft loop uses the Store and its Writers. The mutexes of changeTracker and Recorder are
 // never held together.

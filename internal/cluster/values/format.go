@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The format of the value store, which docs/format/cluster-values.md also describes. All numbers
-// are big endian. The keys of a database's data start with its ID, which has 22 characters. A
-// database that is recreated under an old name has a new ID, and so sees none of the old data.
+// The format of the value store, which docs/internals/format/cluster-values.md also describes. All
+// numbers are big endian. The keys of a database's data start with its ID, which has 22 characters.
+// A database that is recreated under an old name has a new ID, and so sees none of the old data.
 //
 // The table of compare-exchange values:
 //

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// The tables in docs/format/cluster-values.md must match the ones in format.go word for word, apart
-// from quotes and JSON examples. The test finds the rows in the comments of format.go as
-// tab-indented lines with three columns. It also checks their number, so that it cannot pass by
+// The tables in docs/internals/format/cluster-values.md must match the ones in format.go word for
+// word, apart from quotes and JSON examples. The test finds the rows in the comments of format.go
+// as tab-indented lines with three columns. It also checks their number, so that it cannot pass by
 // finding none.
 func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 	readFile := func(path string) string {
@@ -19,7 +19,7 @@ func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 		}
 		return strings.ReplaceAll(string(b), "`", "")
 	}
-	page, code := readFile("../../../docs/format/cluster-values.md"), readFile("format.go")
+	page, code := readFile("../../../docs/internals/format/cluster-values.md"), readFile("format.go")
 	rows := 0
 	for _, m := range regexp.MustCompile(`(?m)^//\t(\S+) {2,}(\S.*?) {2,}(\S.*)$`).FindAllStringSubmatch(code, -1) {
 		if m[1] == "field" || m[1] == "tree" {

@@ -34,7 +34,7 @@ const DatabaseIDBytes = 22
 type Kind uint8
 
 // The kinds of commands, each with the fields of its entries. Numbers in fields are 8 bytes,
-// big-endian. The values 8 and 9 are not used. docs/format/recording.md has the details.
+// big-endian. The values 8 and 9 are not used. docs/internals/format/recording.md has the details.
 const (
 	Other Kind = 0 // cannot be replayed; no fields
 	// Put contains the requested ID, the ID under which the document was stored (empty if the put

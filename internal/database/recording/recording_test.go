@@ -128,12 +128,12 @@ func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
 	}
 }
 
-// The example in docs/format/recording.md matches the encoder.
+// The example in docs/internals/format/recording.md matches the encoder.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	got := recording.AppendEntry(recording.AppendHeader(nil, testHeader()), recording.Entry{
 		Kind: recording.Delete, Committed: true, Tx: 7, At: time.Unix(0, 2), Fields: [][]byte{[]byte("a"), []byte("any")},
 	})
-	page, err := os.ReadFile("../../../docs/format/recording.md")
+	page, err := os.ReadFile("../../../docs/internals/format/recording.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,8 @@
 // files does not inherit.
 //
 // A replica whose files were replaced by older ones must not reuse its etags, and it cannot always
-// ask the databases that have seen them (docs/adr/0106). The marker file of this package reveals
-// most such replacements without asking:
+// ask the databases that have seen them (docs/internals/adr/0106). The marker file of this package
+// reveals most such replacements without asking:
 //
 //   - The marker is empty while the database is open, so a snapshot of a running server looks like
 //     a crash.

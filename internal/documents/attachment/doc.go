@@ -11,5 +11,5 @@
 // The package identifies a document only by its lower-case ID; the caller must check that the
 // document exists. Every method runs in the transaction that it is given. Any number of goroutines
 // may read, but only one at a time may write. The on-disk format is described in
-// docs/format/attachment.md.
+// docs/internals/format/attachment.md.
 package attachment

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The on-disk format of attachments, also described in docs/format/attachment.md. Integers are
-// big-endian.
+// The on-disk format of attachments, also described in docs/internals/format/attachment.md.
+// Integers are big-endian.
 //
 //	field  bytes  content
 //	    0  2…769  lower-case document ID, then a zero byte

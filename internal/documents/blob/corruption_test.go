@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// chunkTable and blobTable define the tables as docs/format/blob.md describes them.
+// chunkTable and blobTable define the tables as docs/internals/format/blob.md describes them.
 func chunkTable() *table.Table {
 	return table.New(table.Schema{Name: "blob-chunks", Kind: 4, Fields: 2, Primary: table.Index{Name: "place", Fields: []int{0}}})
 }

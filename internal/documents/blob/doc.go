@@ -21,5 +21,5 @@
 //
 // The package knows nothing about documents, names or content types. Every method runs in the
 // transaction that it is given. Any number of goroutines may read, but only one at a time may
-// write. On disk there are two tables and two small trees; see docs/format/blob.md.
+// write. On disk there are two tables and two small trees; see docs/internals/format/blob.md.
 package blob

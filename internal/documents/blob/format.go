@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The on-disk format of blobs, also described in docs/format/blob.md. Integers are big-endian.
+// The on-disk format of blobs, also described in docs/internals/format/blob.md. Integers are
+// big-endian.
 //
 // The blobs table:
 //

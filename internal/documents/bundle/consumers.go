@@ -9,7 +9,7 @@ import (
 )
 
 // Consumers of the change feed are registered in a tree that maps a name to this record, also
-// described in docs/format/document.md:
+// described in docs/internals/format/document.md:
 //
 //	off  bytes  content
 //	  0      1  version, 1

@@ -7,7 +7,8 @@ import (
 )
 
 // destinationsTree has one record for each database outside the group that receives changes. Keys
-// and records are opaque to this package; docs/format/external-replication.md describes them.
+// and records are opaque to this package; docs/internals/format/external-replication.md describes
+// them.
 const destinationsTree = "destinations"
 
 // Destinations yields the destination records, which point into pages of tx. The sequence ends at

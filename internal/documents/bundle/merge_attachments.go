@@ -21,9 +21,9 @@ type attachmentSet struct {
 
 // mergeAttachments returns the attachments of a document after two concurrent versions are merged.
 //
-// Attachments form an observed-remove set (docs/adr/0053). An attachment survives unless the other
-// version has seen its write and does not have it, which means that it was deleted there. An
-// attachment added concurrently with a write of the document is therefore never lost, and all
+// Attachments form an observed-remove set (docs/internals/adr/0053). An attachment survives unless
+// the other version has seen its write and does not have it, which means that it was deleted there.
+// An attachment added concurrently with a write of the document is therefore never lost, and all
 // replicas reach the same result in whatever order they merge versions.
 func mergeAttachments(a, b attachmentSet) []Attachment {
 	if a.seen.HasExternalTag() || b.seen.HasExternalTag() {

@@ -20,8 +20,8 @@ import (
 // Item is one row of the change feed in the form in which it is sent to another replica.
 //
 // It is encoded as its kind, followed by seven fields that are each prefixed with their length as a
-// uvarint; see docs/format/cluster-connections.md. The fields are ID, ChangeVector, one field with
-// Ticks, Flags and Origin, then Collection, Data, Attachments and Row.
+// uvarint; see docs/internals/format/cluster-connections.md. The fields are ID, ChangeVector, one
+// field with Ticks, Flags and Origin, then Collection, Data, Attachments and Row.
 //
 // Counter and time series rows are sent in their stored form, in Row. For a segment, ID is the
 // document ID and Collection is the name of the time series.

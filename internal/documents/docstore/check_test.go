@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// documentsTable and tombstonesTable define the store's tables as docs/format/document.md describes
-// them. The numbers are the row kind and the number of fields; userRowFields lists the fields.
+// documentsTable and tombstonesTable define the store's tables as docs/internals/format/document.md
+// describes them. The numbers are the row kind and the number of fields; userRowFields lists the
+// fields.
 func documentsTable() *table.Table  { return newRowTable("documents", 1, 9) }
 func tombstonesTable() *table.Table { return newRowTable("tombstones", 2, 8) }
 

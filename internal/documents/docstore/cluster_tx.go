@@ -65,7 +65,7 @@ func (w *write) stampClusterTxVector() {
 // addsEntryToClusterTx reports whether cluster-wide writes also get this replica's entry in their
 // change vectors. They do if it is the sole replica and replicates externally. Its Raft log may be
 // rolled back with its files, so that Raft indexes are reused. Only the epoch in that entry then
-// shows other databases that a write is new (docs/adr/0106).
+// shows other databases that a write is new (docs/internals/adr/0106).
 func (s *Store) addsEntryToClusterTx() bool {
 	return s.external.Load() && !s.grouped.Load()
 }

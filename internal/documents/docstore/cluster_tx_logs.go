@@ -10,7 +10,8 @@ import (
 
 // A Raft index orders only the transactions of one log. A document can also contain transactions
 // from other logs: from another cluster, from the source of a restored backup, or from this log
-// before all nodes were rolled back. This file orders a new transaction after them (docs/adr/0115).
+// before all nodes were rolled back. This file orders a new transaction after them
+// (docs/internals/adr/0115).
 //
 // The proposing node adds a timestamp entry to ClusterTx.Base, and every replica copies it into the
 // change vector. The entry looks like a transaction of a foreign log whose indexes are Unix

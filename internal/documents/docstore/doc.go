@@ -9,10 +9,11 @@
 // nothing about HTTP, indexes, scripts or connections to other nodes. Attachments, counters and
 // time series are stored elsewhere, behind ExtensionStore; a document row only lists them.
 //
-// On disk (docs/format/document.md), the core consists of two tables, documents and tombstones, and
-// two small trees: one with the counts of each collection, and the store tree, with the last etag
-// and the database's change vector. Every write updates them together, so counts and statistics
-// never need a scan. Bodies may be compressed (compress.go), which is invisible to callers.
+// On disk (docs/internals/format/document.md), the core consists of two tables, documents and
+// tombstones, and two small trees: one with the counts of each collection, and the store tree, with
+// the last etag and the database's change vector. Every write updates them together, so counts and
+// statistics never need a scan. Bodies may be compressed (compress.go), which is invisible to
+// callers.
 //
 // Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
 // with the higher rank wins (rank.go). Any write other than a user's change of the body takes the

@@ -11,7 +11,7 @@ import (
 )
 
 // An Epoch is a run of writes under one ID in change vectors. A replica starts a new epoch when its
-// files may be older than what other replicas have received from it; see docs/adr/0106.
+// files may be older than what other replicas have received from it; see docs/internals/adr/0106.
 //
 // Epochs need no record of their own: the change vector of the database lists each one with its
 // last etag.

@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// This file handles versions from databases outside the group (docs/adr/0101). The version of a
-// change vector is its writes, in a form that is the same in every group (Vector.Version).
+// This file handles versions from databases outside the group (docs/internals/adr/0101). The
+// version of a change vector is its writes, in a form that is the same in every group
+// (Vector.Version).
 
 // SetExternal sets whether the database replicates with databases outside its group. Writes then
 // leave what replication needs, such as removal records, as they do for other replicas.

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The on-disk format of documents, also described in docs/format/document.md.
+// The on-disk format of documents, also described in docs/internals/format/document.md.
 //
 // Package docrow describes the fields of the rows in these tables.
 const (

@@ -13,7 +13,7 @@ import (
 // Some writes give a document a new change vector although no user changed its body: a new counter
 // name, an attachment, a refresh, an expiration, the result of a conflict script. They may run on a
 // replica that lacks the newest version. Such a derived version stores its Origin, and competes
-// with concurrent versions as the user's write that it derives from (docs/adr/0105).
+// with concurrent versions as the user's write that it derives from (docs/internals/adr/0105).
 //
 // Invariant: every write has at least the rank of the versions that it replaces. Concurrent
 // versions are decided by rank alone, so the winner is the maximum of all versions in whatever

@@ -15,8 +15,8 @@ import (
 )
 
 // If the database has other replicas, an explicitly removed revision leaves a removal record in a
-// separate table (docs/adr/0058). The record makes the other replicas remove the revision too, and
-// keeps any replica from accepting it again from one that has not removed it yet.
+// separate table (docs/internals/adr/0058). The record makes the other replicas remove the revision
+// too, and keeps any replica from accepting it again from one that has not removed it yet.
 //
 // Revisions that a retention policy removes leave no record, because every replica applies the same
 // policy. However, if the policy limits their number, a replica that never received the explicitly

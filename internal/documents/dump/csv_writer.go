@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// CSVWriter writes documents as CSV rows, as described in docs/format/dump.md. If there is a column
-// for every field, reading the file returns the same documents, apart from the order of their
-// properties.
+// CSVWriter writes documents as CSV rows, as described in docs/internals/format/dump.md. If there
+// is a column for every field, reading the file returns the same documents, apart from the order of
+// their properties.
 type CSVWriter struct {
 	out       *sink
 	columns   *Columns

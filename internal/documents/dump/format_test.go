@@ -13,14 +13,14 @@ import (
 )
 
 // docExample returns the code block that follows the HTML comment <!-- name --> in
-// docs/format/dump.md.
+// docs/internals/format/dump.md.
 func docExample(t *testing.T, name string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/format/dump.md")
+	page, err := os.ReadFile("../../../docs/internals/format/dump.md")
 	check(t, err)
 	_, block, ok := strings.Cut(string(page), "<!-- "+name+" -->\n```")
 	if !ok {
-		t.Fatalf("docs/format/dump.md has no %s", name)
+		t.Fatalf("docs/internals/format/dump.md has no %s", name)
 	}
 	_, block, _ = strings.Cut(block, "\n")
 	block, _, _ = strings.Cut(block, "```")
@@ -54,7 +54,7 @@ func TestFormat_CSVMatchesDocumentation(t *testing.T) {
 // The table of members in the documentation has exactly one row for each kind of the protocol that
 // a dump can hold. These are the kinds before dump.Counters.
 func TestFormat_DocumentationListsAllMembers(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/dump.md")
+	page, err := os.ReadFile("../../../docs/internals/format/dump.md")
 	check(t, err)
 	members := 0
 	for k := range dump.Counters {

@@ -14,7 +14,7 @@ type Format uint8
 // The formats. When reading, AnyFormat detects the format from the first bytes.
 const (
 	AnyFormat Format = iota
-	Dump             // items of all kinds; see docs/format/dump.md
+	Dump             // items of all kinds; see docs/internals/format/dump.md
 	Lines            // JSON Lines: one document per line
 	Array            // a JSON array of documents
 	Single           // one document

@@ -19,9 +19,9 @@ type WriteOptions struct {
 	BuildVersion int64       // 0 means the constant BuildVersion
 }
 
-// Writer writes a dump, as described in docs/format/dump.md. Items that were added before a Flush
-// stay readable, whatever happens later. Without Close the file is truncated: a Reader returns all
-// complete items, and then a *TruncatedError.
+// Writer writes a dump, as described in docs/internals/format/dump.md. Items that were added before
+// a Flush stay readable, whatever happens later. Without Close the file is truncated: a Reader
+// returns all complete items, and then a *TruncatedError.
 type Writer struct {
 	out  *sink
 	kind Kind // kind of the open member; Unknown if no member is open

@@ -22,7 +22,7 @@
 // after the second pass (row_finder.go): counters and time series (extensions.go, series.go),
 // revisions, and attachment contents (contents.go). For a document in conflict, all versions that
 // are in use are written. Rows of unknown kinds are only counted. The output is a dump that can be
-// imported (output.go, docs/format/dump.md).
+// imported (output.go, docs/internals/format/dump.md).
 //
 // The source files are opened read-only. Memory use is bounded (limits.go), and what does not fit
 // is spilled to temporary files next to the output. Run works in the caller's goroutine, plus one

@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// File names in the directory of an environment. docs/format/environment.md describes them, and the
-// layout of a header.
+// File names in the directory of an environment. docs/internals/format/environment.md describes
+// them, and the layout of a header.
 const (
 	dataName    = "data"
 	lockName    = "lock"

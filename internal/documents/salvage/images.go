@@ -16,7 +16,8 @@ import (
 // torn in the data file.
 var imageNames = [2]string{"images.one", "images.two"}
 
-// The layout of a batch of images; see docs/format/images.md. All numbers are little-endian.
+// The layout of a batch of images; see docs/internals/format/images.md. All numbers are
+// little-endian.
 const (
 	imagesMagic uint64 = 0x31676d696b6f6f72 // "rookimg1"
 

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// output is one of the dump files that salvage writes; see docs/format/dump.md. A dump is a JSON
-// object with an array for each kind of item, such as documents or groups of counters.
+// output is one of the dump files that salvage writes; see docs/internals/format/dump.md. A dump is
+// a JSON object with an array for each kind of item, such as documents or groups of counters.
 //
 // Items are found in page order, but an import needs them in a different order, such as attachment
 // contents before the documents that refer to them. Each kind of item is therefore written to its

@@ -112,8 +112,8 @@ func (r *RowReport) addOtherKind(kind uint8, bytes int) {
 	(*list)[name] = c
 }
 
-// receiptKind is the row kind of receipts (docs/format/receipt.md). It is repeated here because
-// package receipt imports the storage engine.
+// receiptKind is the row kind of receipts (docs/internals/format/receipt.md). It is repeated here
+// because package receipt imports the storage engine.
 const receiptKind = 12
 
 // OutputReport counts what was written to one file.

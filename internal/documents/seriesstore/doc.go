@@ -3,9 +3,10 @@
 //
 // Start at Store.Append (write.go) and Store.View (read.go). Package timeseries defines entries,
 // segments, policies and their rules. This package stores them in the database's environment
-// (format.go, docs/format/timeseries.md), and gives each written segment an etag and a change
-// vector, through which consumers of the change feed find it. Everything about a series is stored
-// under its series key, which consists of the document ID and the series' name (package seriesrow).
+// (format.go, docs/internals/format/timeseries.md), and gives each written segment an etag and a
+// change vector, through which consumers of the change feed find it. Everything about a series is
+// stored under its series key, which consists of the document ID and the series' name (package
+// seriesrow).
 //
 // A policy can roll up a series: aggregate its entries by time frame, such as by hour, into another
 // series, which is called its rollup. A Record holds a series' entry count, its time range, and the

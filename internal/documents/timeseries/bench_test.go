@@ -197,7 +197,7 @@ func BenchmarkSummary(b *testing.B) {
 	})
 }
 
-// The sizes must stay within the figures in docs/adr/0016-time-series-segments.md.
+// The sizes must stay within the figures in docs/internals/adr/0016-time-series-segments.md.
 func TestSegment_BytesPerEntry(t *testing.T) {
 	limits := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
 	for _, shape := range seriesGenerators {

@@ -4,8 +4,8 @@
 // Start at Series.Append (series.go) and View.Range (view.go). A series is an ordered list of
 // segments in a Store, each under the Key of its first entry. The Store may be a table, or a map in
 // a test. A Builder (builder.go) appends entries to a segment without decoding the existing ones,
-// and a Cursor (cursor.go) decodes them. format.go and docs/format/timeseries.md specify the
-// encoding: times are stored as deltas of deltas, and values relative to the previous value of
+// and a Cursor (cursor.go) decodes them. format.go and docs/internals/format/timeseries.md specify
+// the encoding: times are stored as deltas of deltas, and values relative to the previous value of
 // their column, as in Pelkonen et al., "Gorilla: A Fast, Scalable, In-Memory Time Series Database",
 // VLDB 2015.
 //

@@ -1,7 +1,7 @@
 package timeseries
 
 // Layout holds the offset of each field of the header and of a column block, and the sizes of those
-// parts. The keys are the names that docs/format/timeseries.md uses, and
+// parts. The keys are the names that docs/internals/format/timeseries.md uses, and
 // TestFormat_MatchesDocumentation compares the two.
 var Layout = map[string]int{
 	"version": versionOff, "columns": columnsOff, "entries": entriesOff, "live": liveOff, "start": startOff, "span": spanOff,
@@ -12,5 +12,5 @@ var Layout = map[string]int{
 }
 
 // Widths holds the bit widths of time steps and decimal steps, keyed by their names in
-// docs/format/timeseries.md.
+// docs/internals/format/timeseries.md.
 var Widths = map[string][]int{"time": timeBits[:], "units": unitBits[:]}

@@ -7,7 +7,8 @@ import (
 
 // A segment consists of a header, a summary block for each column, the tags, and a bit stream.
 // Column i consists of value i of every entry that has such a value. Numbers are little-endian. See
-// also docs/format/timeseries.md. The tables give the offset and size of each field in bytes.
+// also docs/internals/format/timeseries.md. The tables give the offset and size of each field in
+// bytes.
 //
 //	 0  1  version: 1, or 2 if any entry has a round above 0
 //	 1  1  columns: the largest number of values in an entry, 0 to 32

@@ -16,11 +16,11 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// The offsets and widths in docs/format/timeseries.md match the code. The regular expression
-// matches the table rows "| offset | bytes | field | meaning |". A row without a field marks the
-// end of a part, such as "end of the column", and its offset is the size of that part.
+// The offsets and widths in docs/internals/format/timeseries.md match the code. The regular
+// expression matches the table rows "| offset | bytes | field | meaning |". A row without a field
+// marks the end of a part, such as "end of the column", and its offset is the size of that part.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/timeseries.md")
+	page, err := os.ReadFile("../../../docs/internals/format/timeseries.md")
 	must(t, err)
 	got := map[string]int{}
 	for _, row := range regexp.MustCompile(`(?m)^\| (\d+) \| [^|]*\| ([^|]*)\| ([^|]*)\|`).FindAllStringSubmatch(string(page), -1) {
@@ -36,7 +36,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	for name, widths := range timeseries.Widths {
 		line := fmt.Sprintf("- Widths of %s: %s.", name, strings.Trim(strings.Join(strings.Fields(fmt.Sprint(widths)), ", "), "[]"))
 		if !strings.Contains(string(page), line) {
-			t.Errorf("docs/format/timeseries.md does not contain %q", line)
+			t.Errorf("docs/internals/format/timeseries.md does not contain %q", line)
 		}
 	}
 }

@@ -4,7 +4,7 @@
 // be evaluated on a single document, and at Condition.Holds. value.go and number.go define how
 // values compare.
 //
-// docs/querying.md specifies the semantics of conditions, and this package is its reference
+// docs/develop/queries.md specifies the semantics of conditions, and this package is its reference
 // implementation. The filter clause uses it, and all indexes are tested against it, so the code
 // favors clarity over speed.
 //

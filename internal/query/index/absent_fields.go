@@ -10,7 +10,7 @@ import (
 )
 
 // Presence returns the tracker of which fields occur in documents. Fields that no document has are
-// kept out of auto-indexes; see docs/adr/0092-absent-fields.md.
+// kept out of auto-indexes; see docs/internals/adr/0092-absent-fields.md.
 func (s *Set) Presence() *schema.Presence { return s.presence }
 
 // EachPath calls fn with each document path in the requirements, possibly more than once. It skips

@@ -9,7 +9,7 @@ import (
 )
 
 // Besides its entries, an index stores its identity and progress in metaTree, and its indexing
-// errors in failuresTree. See docs/format/index.md.
+// errors in failuresTree. See docs/internals/format/index.md.
 const (
 	metaTree     = "index"
 	failuresTree = "failures" // maps an increasing 8-byte number to a Failure in JSON

@@ -37,8 +37,8 @@ type cursor struct {
 	documentEtag, tombstoneEtag int64
 }
 
-// progressVersion is the version of the encoded progress; see docs/format/index.md. Version 1 had
-// no counts for groups.
+// progressVersion is the version of the encoded progress; see docs/internals/format/index.md.
+// Version 1 had no counts for groups.
 const progressVersion = 2
 
 // appendProgress appends the encoding of p.

@@ -10,7 +10,7 @@ import (
 // Provisional returns the provisional index for req, and creates it if necessary. Such an index is
 // needed only because a query uses a field that no document has, which is probably a typo. This
 // happens if the query groups by or sums that field, or uses no other field and its collection has
-// no auto-index; see docs/adr/0092-absent-fields.md.
+// no auto-index; see docs/internals/adr/0092-absent-fields.md.
 //
 // The index exists only on this node, Find ignores it, and DropUnusedProvisional removes it.
 // Provisional returns nil if there are too many such indexes.

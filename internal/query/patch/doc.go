@@ -10,7 +10,7 @@
 // database computes plans before it enters the writer, which then only has to validate and apply
 // them. If a plan is invalid, the patch is planned again in the writer. One database command, such
 // as a batch, may consist of several puts, deletes and patches; its patches share a PlanState. See
-// docs/adr/0024-patching.md for the reasons.
+// docs/internals/adr/0024-patching.md for the reasons.
 //
 // Runner.PlanScript plans a script that has no target, such as the script of a queue sink.
 //

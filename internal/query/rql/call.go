@@ -36,7 +36,8 @@ type valueFunction struct {
 // The other fields provide the hint in the error for an unknown function. otherNames lists
 // functions that are also allowed in that part but are parsed elsewhere; they are candidates for
 // spelling corrections. foreignHints says what to write in place of functions that users know from
-// SQL or from the clients, such as lower or average. defaultHint is used when no other hint applies.
+// SQL or from the clients, such as lower or average. defaultHint is used when no other hint
+// applies.
 type functionSet struct {
 	functions    []valueFunction
 	otherNames   []string

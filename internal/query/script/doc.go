@@ -6,8 +6,8 @@
 // QuickJS, and an engine value is a JavaScript value as QuickJS represents it. A runtime is one
 // instance of QuickJS, and the type Engine is a pool of runtimes with a cache of compiled programs.
 // The host (host.go) is the caller's implementation of the functions, such as load and put, through
-// which a script accesses the database. docs/adr/0015-script-engine.md explains the choice of
-// engine, how it is contained, and the limits of that containment.
+// which a script accesses the database. docs/internals/adr/0015-script-engine.md explains the
+// choice of engine, how it is contained, and the limits of that containment.
 //
 // Any user can send a script, so every script is treated as hostile. The limits are in limits.go.
 // The engine counts steps, which are loop branches and calls, down to zero. The step and time

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-const limitsPage = "../../../docs/limits.md"
+const limitsPage = "../../../docs/reference/limits.md"
 
 // limitCase is a documented limit, with a request that exceeds it.
 type limitCase struct {
@@ -100,9 +100,9 @@ func limitCases() []limitCase {
 	}
 }
 
-// docs/limits.md shows the error response for exceeding each limit. This test exceeds each one and
-// compares the response with the page. It first opens as many snapshots as a database may have, so
-// that one more request exceeds that limit.
+// docs/reference/limits.md shows the error response for exceeding each limit. This test exceeds
+// each one and compares the response with the page. It first opens as many snapshots as a database
+// may have, so that one more request exceeds that limit.
 func TestLimits_MatchDocumentation(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -132,7 +132,7 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Errorf("docs/limits.md does not match the server's responses: run \"make golden\". It should have:\n%s", b)
+		t.Errorf("docs/reference/limits.md does not match the server's responses: run \"make golden\". It should have:\n%s", b)
 	}
 }
 

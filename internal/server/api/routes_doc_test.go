@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"path/filepath"
 	"flag"
 	"fmt"
 	"os"
@@ -13,38 +14,66 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-var update = flag.Bool("update", false, "regenerate the route descriptions in docs/http.md and testdata")
+var update = flag.Bool("update", false, "regenerate the route descriptions in docs/reference/http and testdata")
 
-const httpPage = "../../../docs/http.md"
+const httpDocsDir = "../../../docs/reference/http"
 
-// docs/http.md has a section for each route. Each section starts with text that is generated from
-// the route's description, between markers, and continues with prose that is not generated.
+// docs/reference/http has a section for each route. Each section starts with text that is generated
+// from the route's description, between markers, and continues with prose that is not generated.
 func TestHTTPDocs_CoverEveryRoute(t *testing.T) {
 	t.Parallel()
-	content, err := os.ReadFile(httpPage)
+	paths, err := filepath.Glob(httpDocsDir + "/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	spec := api.Describe(api.Routes(), "test")
-	page := strings.ReplaceAll(string(content), "\r\n", "\n")
-	want := replaceBetweenMarkers(t, page, "routes", routeList(spec))
-	want = replaceBetweenMarkers(t, want, "types", typeList(spec))
+	undocumented := map[string]*openapi.Route{}
 	for _, g := range spec.Groups {
 		for i := range g.Routes {
-			want = updateSection(t, want, &g.Routes[i])
+			undocumented[g.Routes[i].Pattern] = &g.Routes[i]
 		}
 	}
-	if *update && page != want {
-		if err := os.WriteFile(httpPage, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if page != want {
-		t.Error(`docs/http.md does not match the route table: run "make golden", or go test ./internal/server/api -run TestHTTPDocs -update`)
+	for _, path := range paths {
+		checkGenerated(t, path, func(page string) string {
+			switch filepath.Base(path) {
+			case "routes.md":
+				return replaceBetweenMarkers(t, page, "routes", routeList(spec))
+			case "types.md":
+				return replaceBetweenMarkers(t, page, "types", typeList(spec))
+			}
+			for _, m := range routeHeading.FindAllStringSubmatch(page, -1) {
+				if undocumented[m[1]] == nil {
+					t.Fatalf("%s: section %s is a duplicate, or matches no route", path, m[1])
+				}
+				page = updateSection(t, page, undocumented[m[1]])
+				delete(undocumented, m[1])
+			}
+			return page
+		})
 	}
-	for _, m := range regexp.MustCompile("(?m)^### `(.+)`$").FindAllStringSubmatch(page, -1) {
-		if apitest.FindRoute(strings.Fields(m[1])[0], strings.Fields(m[1])[1]) != m[1] {
-			t.Errorf("section %s matches no route", m[1])
-		}
+	for pattern := range undocumented {
+		t.Errorf("docs/reference/http has no section for %s: add one that covers what the route's description does not", pattern)
+	}
+}
+
+var routeHeading = regexp.MustCompile("(?m)^### `(.+)`$")
+
+// checkGenerated checks that regenerate leaves a page unchanged, or with -update saves its result.
+func checkGenerated(t *testing.T, path string, regenerate func(page string) string) {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := strings.ReplaceAll(string(content), "\r\n", "\n")
+	want := strings.TrimRight(regenerate(page), "\n") + "\n"
+	if page == want {
+		return
+	}
+	if !*update {
+		t.Errorf(`%s does not match the route table: run "make golden"`, path)
+	} else if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -66,11 +95,7 @@ func updateSection(t *testing.T, page string, r *openapi.Route) string {
 	t.Helper()
 	const startMarker, endMarker = "<!-- described -->\n", "<!-- end -->\n"
 	heading := "### `" + r.Pattern + "`\n"
-	before, after, ok := strings.Cut(page, heading)
-	if !ok {
-		t.Errorf("docs/http.md has no section %s: add one that covers what the route's description does not", strings.TrimSpace(heading))
-		return page
-	}
+	before, after, _ := strings.Cut(page, heading)
 	after = strings.TrimPrefix(after, "\n")
 	if rest, ok := strings.CutPrefix(after, startMarker); ok {
 		if _, after, ok = strings.Cut(rest, endMarker); !ok {

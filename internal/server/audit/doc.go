@@ -1,5 +1,5 @@
 // Package audit implements a node's tamper-evident audit log, which records administrative actions
-// and refused requests with their callers. See ADR 0070 and docs/format/audit.md.
+// and refused requests with their callers. See ADR 0070 and docs/internals/format/audit.md.
 //
 // Start at Log.Begin and Log.Record (log.go), and at Verify (verify.go). Entries form a hash chain:
 // each contains the hash of the previous one. Log.Maintain (maintain.go) stores the hash of the

@@ -139,9 +139,9 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	fx.Record(e)
 	data, err := vfs.ReadFile(fx.disk, fx.files()[0])
 	fx.must(err)
-	page, err := os.ReadFile("../../../docs/format/audit.md")
+	page, err := os.ReadFile("../../../docs/internals/format/audit.md")
 	if fx.must(err); !bytes.Contains(page, data) || !bytes.Contains(page, []byte(fx.files()[0])) {
-		t.Errorf("docs/format/audit.md lacks the example %s:\n%s", fx.files()[0], data)
+		t.Errorf("docs/internals/format/audit.md lacks the example %s:\n%s", fx.files()[0], data)
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package clustertx runs cluster-wide transactions on one node, serves the reads of cluster-wide
 // sessions, and reads and expires compare-exchange values. A cluster-wide session is a client
-// session that saves its changes as a cluster-wide transaction; see docs/isolation.md.
+// session that saves its changes as a cluster-wide transaction; see docs/develop/isolation.md.
 //
 // Start at Service.Transact (transactions.go). A transaction is committed in the cluster's log
 // first, and its documents are applied to each replica afterwards, by whichever goroutine needs

@@ -66,7 +66,7 @@ func certificateSettings() []Setting {
 	}
 	return slices.Concat(
 		[]Setting{
-			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its "+
+			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](../operate/network.md#server-certificates) and its "+
 				"key. Reloaded when it changes.",
 				func(c *Certificates) *string { return &c.Path }),
 			{

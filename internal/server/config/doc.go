@@ -14,7 +14,7 @@
 //
 // CheckExposure (exposure.go) refuses to serve other machines without authentication unless two
 // settings ask for it: the listen address and Security.UnsecuredAccessAllowed. A test
-// (markdown_test.go) generates docs/settings.md from the table.
+// (markdown_test.go) generates docs/reference/settings.md from the table.
 //
 // The package does not access files, environment variables or flags itself: the caller passes them
 // in. It starts no goroutines.

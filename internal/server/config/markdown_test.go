@@ -11,10 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/settings.md")
+var update = flag.Bool("update", false, "rewrite docs/reference/settings.md")
 
 func TestMarkdown_MatchesDocs(t *testing.T) {
-	const path = "../../../docs/settings.md"
+	const path = "../../../docs/reference/settings.md"
 	if *update {
 		if err := os.WriteFile(path, []byte(config.Markdown()), 0o644); err != nil {
 			t.Fatal(err)
@@ -25,7 +25,7 @@ func TestMarkdown_MatchesDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(config.Markdown(), string(got)); d != "" {
-		t.Errorf("docs/settings.md is out of date; run go test ./internal/server/config -update (-want +got):\n%s", d)
+		t.Errorf("docs/reference/settings.md is out of date; run go test ./internal/server/config -update (-want +got):\n%s", d)
 	}
 }
 

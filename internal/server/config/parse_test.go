@@ -50,7 +50,7 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 		t.Errorf("Storage = %+v, want %+v", c.Storage, want)
 	}
 	// Not compared here: TestMarkdown_MatchesDocs checks the Observer defaults against
-	// docs/settings.md.
+	// docs/reference/settings.md.
 	c.Cluster.Observer = config.Observer{}
 	if want := (config.Cluster{
 		ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute,

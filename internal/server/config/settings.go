@@ -55,7 +55,7 @@ func serverSettings() []Setting {
 			Key: "Setup.Mode", IfWrong: Loud, Type: Choice, Default: "None",
 			Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
 			Doc: "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the " +
-				"default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees " +
+				"default address. `LetsEncrypt` also orders a [public certificate](../operate/network.md#server-certificates), and agrees " +
 				"to the authority's terms of service. There is no setup wizard: `None`, `Initial` and " +
 				"`Unsecured` all start the server directly.",
 			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
@@ -67,7 +67,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Subscriptions.MaxNumberOfConcurrentConnections", IfWrong: Local, Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32,
-			Doc:   "Maximum number of [subscription workers](subscriptions.md#workers) of one database on this node, including those that wait in line.",
+			Doc:   "Maximum number of [subscription workers](../develop/subscriptions.md#workers) of one database on this node, including those that wait in line.",
 			store: func(c *Config, v value) { c.WorkersMax = int(v.number) },
 		},
 		{
@@ -202,7 +202,7 @@ func clusterSettings() []Setting {
 		},
 		{
 			Key: "Cluster.MaximalAllowedClusterVersion", IfWrong: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
-			Doc: "Highest [cluster version](upgrading.md#cluster-version) that this node agrees to switch to. " +
+			Doc: "Highest [cluster version](../operate/upgrading.md#cluster-version) that this node agrees to switch to. " +
 				"Set it to keep a downgrade possible. Default: no limit.",
 			store: func(c *Config, v value) { c.Cluster.VersionMax = int(v.number) },
 		},

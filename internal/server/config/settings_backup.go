@@ -24,7 +24,7 @@ func backupSettings() []Setting {
 	return []Setting{
 		{
 			Key: "Backup.LocalRootPath", IfWrong: Loud, Type: Text,
-			Doc: "Directory that all local [backup](backup.md) folders must be in. Relative folders start " +
+			Doc: "Directory that all local [backup](../operate/backup.md) folders must be in. Relative folders start " +
 				"there. Without it, only operators may choose a folder.",
 			store: func(c *Config, v value) { c.Backup.LocalRoot = v.text },
 		},

@@ -14,7 +14,7 @@ func consistencySettings() []Setting {
 			Key: "Consistency.WriteConcern", IfWrong: Silent, Type: Choice, PerDatabase: true,
 			Default: "Local", Choices: []string{"Local", "Majority"},
 			Doc: "When a write is acknowledged: with `Local` once it is durable on the node that received it, with " +
-				"`Majority` once it is durable on a majority of the replicas. See [Write concern](write-concern.md).",
+				"`Majority` once it is durable on a majority of the replicas. See [Write concern](../operate/write-concern.md).",
 			store: func(c *Config, v value) { c.Consistency.Majority = v.text == "Majority" },
 		},
 		{

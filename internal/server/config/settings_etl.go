@@ -21,7 +21,7 @@ func etlSettings() []Setting {
 	return []Setting{
 		{
 			Key: "Etl.MaxNumberOfExtractedDocuments", IfWrong: Local, Type: Int, Default: "8192", Min: 1, Max: 1 << 20, lenient: true,
-			Doc:   "Maximum number of documents in a batch of an [ETL task](etl.md#batches).",
+			Doc:   "Maximum number of documents in a batch of an [ETL task](../integrate/etl.md#batches).",
 			store: func(c *Config, v value) { c.ETL.DocumentsMax = int(v.number) },
 		},
 		{
@@ -48,7 +48,7 @@ func etlSettings() []Setting {
 		},
 		{
 			Key: "Etl.ProcessHealthStatusFailedThreshold", IfWrong: Local, Type: Text, Default: "0.9",
-			Doc: "An ETL task [pauses](etl.md#failed-documents) when more than this share of its last 500 " +
+			Doc: "An ETL task [pauses](../integrate/etl.md#failed-documents) when more than this share of its last 500 " +
 				"documents has failed. A value that is not above 0 and at most 1 means 0.9.",
 			store: func(c *Config, v value) { c.ETL.FailedThreshold = parseFraction(v.text, 0.9) },
 		},

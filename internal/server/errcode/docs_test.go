@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-var update = flag.Bool("update", false, "rewrite the table in docs/security.md")
+var update = flag.Bool("update", false, "rewrite the table in docs/reference/errors.md")
 
-// The table of error codes must be the last thing in docs/security.md, because the test compares,
-// or with -update replaces, everything after the table's header.
+// The table of error codes must be the last thing in docs/reference/errors.md, because the test
+// compares, or with -update replaces, everything after the table's header.
 func TestDocs_ListAllErrorCodes(t *testing.T) {
-	const page, tableHeader = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
+	const page, tableHeader = "../../../docs/reference/errors.md", "| code | cause | fix |\n|---|---|---|\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -33,6 +33,6 @@ func TestDocs_ListAllErrorCodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if got != want.String() {
-		t.Error("docs/security.md is out of date: run make golden")
+		t.Error("docs/reference/errors.md is out of date: run make golden")
 	}
 }

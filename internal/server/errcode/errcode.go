@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Descriptor describes one error code. It is a row of the table in docs/security.md. Cause explains
-// the error in full sentences, for that table. Fix is an instruction that starts in lower case and
-// has no period, because it is also a part of the error message.
+// Descriptor describes one error code. It is a row of the table in docs/operate/security.md. Cause
+// explains the error in full sentences, for that table. Fix is an instruction that starts in lower
+// case and has no period, because it is also a part of the error message.
 type Descriptor struct {
 	Code       string // must never change, because users search for it
 	Kind       fault.Kind

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The layout of a slot, which is also documented in docs/format/events.md. Integers are
+// The layout of a slot, which is also documented in docs/internals/format/events.md. Integers are
 // little-endian.
 const (
 	slotBytes     = 512 // one sector, so that a torn write cannot damage another event

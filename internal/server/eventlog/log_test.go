@@ -220,7 +220,7 @@ func TestLog_CoalescesRepeats(t *testing.T) {
 }
 
 func TestFormat_IsAsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/events.md")
+	page, err := os.ReadFile("../../../docs/internals/format/events.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,7 +229,7 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 		"term": termOffset, "count": countOffset, "texts": textsOffset,
 	} {
 		if row := fmt.Sprintf("| %d | %s |", offset, name); !strings.Contains(string(page), row) {
-			t.Errorf("docs/format/events.md lacks the row %q", row)
+			t.Errorf("docs/internals/format/events.md lacks the row %q", row)
 		}
 	}
 }

@@ -5,10 +5,11 @@
 // master key from its source: a file, a program or a setting. rotate.go replaces the master key
 // with a new one.
 //
-// Each encrypted database has a file named "key" in its directory (format.go, docs/format/key.md).
-// The file holds the wrapped database key, which is cryptographically bound to the directory name
-// and the database ID. During a rotation the file holds the key twice, in one slot for the old and
-// one for the new master key, so an interruption at any point is harmless.
+// Each encrypted database has a file named "key" in its directory (format.go,
+// docs/internals/format/key.md). The file holds the wrapped database key, which is
+// cryptographically bound to the directory name and the database ID. During a rotation the file
+// holds the key twice, in one slot for the old and one for the new master key, so an interruption
+// at any point is harmless.
 //
 // The master key is fetched on first use, and then kept in locked memory as a secret.Sealed, which
 // holds the plaintext only while it is in use. If the master key is unavailable, or is not the key

@@ -10,7 +10,7 @@ func ReencodeKeyFile(b []byte) ([]byte, error) {
 }
 
 // Layout holds the offset and size of each field according to the code, for comparison with the
-// tables in docs/format/key.md.
+// tables in docs/internals/format/key.md.
 var Layout = struct{ Head, Slot map[string][2]int }{
 	Head: map[string][2]int{
 		"magic": {magicOff, versionOff - magicOff}, "version": {versionOff, slotCountOff - versionOff}, "slots": {slotCountOff, 1},

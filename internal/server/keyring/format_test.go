@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// The offsets in docs/format/key.md match the code. parseTable reads the first table after a
-// heading, and names each field after the first run of lower-case letters in its description.
+// The offsets in docs/internals/format/key.md match the code. parseTable reads the first table
+// after a heading, and names each field after the first run of lower-case letters in its
+// description.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/key.md")
+	text, err := os.ReadFile("../../../docs/internals/format/key.md")
 	if err != nil {
 		t.Fatal(err)
 	}

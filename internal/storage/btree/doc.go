@@ -3,7 +3,7 @@
 //
 // Start at View.Get (view.go) and Tree.Put (tree.go). Page splits are in split.go, and deletion and
 // merging in delete.go. The files fixed_*.go contain the equivalents for FixedTree. The page layout
-// is described in format.go and docs/format/btree.md.
+// is described in format.go and docs/internals/format/btree.md.
 //
 // A tree consists of a State, which the caller stores with its transaction, and of pages, which the
 // tree accesses through the four operations of Pages: Page, Alloc, Copy and Free. A page keeps its

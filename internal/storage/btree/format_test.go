@@ -14,11 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// readFormatTable returns the offset and length columns of the table in docs/format/btree.md whose
-// first column has the given heading.
+// readFormatTable returns the offset and length columns of the table in
+// docs/internals/format/btree.md whose first column has the given heading.
 func readFormatTable(t *testing.T, heading string) [][2]string {
 	t.Helper()
-	file, err := os.Open("../../../docs/format/btree.md")
+	file, err := os.Open("../../../docs/internals/format/btree.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,10 +46,10 @@ func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 	}
 }
 
-// BenchmarkLookups is the worked example in docs/engine-speed.md. It looks up the IDs of 25 query
-// results with four successively optimized algorithms, in a tree that fits into the CPU cache and
-// in one that does not. The first three look up one ID at a time, and "4-together" looks up all 25
-// with one call of GetMany.
+// BenchmarkLookups is the worked example in docs/internals/engine-speed.md. It looks up the IDs of
+// 25 query results with four successively optimized algorithms, in a tree that fits into the CPU
+// cache and in one that does not. The first three look up one ID at a time, and "4-together" looks
+// up all 25 with one call of GetMany.
 func BenchmarkLookups(b *testing.B) {
 	for _, idCount := range []int{20_000, 5_000_000} {
 		b.Run(fmt.Sprint("ids=", idCount), func(b *testing.B) { benchLookups(b, idCount) })

@@ -3,7 +3,7 @@
 //
 // Start at Open (service.go). The write path leads from Service.Begin to Session.Compress
 // (session.go); reads use Service.Decompress (decompress.go). Package zdict implements the stored
-// formats, which docs/format/compression.md describes.
+// formats, which docs/internals/format/compression.md describes.
 //
 // This package decides which dictionary compresses a value, when to train a new dictionary, and
 // when to drop an old one. It knows nothing about documents: a name is any label by which the

@@ -8,7 +8,8 @@ import (
 )
 
 // The registry consists of a tree and a fixed-size tree in the environment, as documented in
-// docs/format/compression.md. All integers are big-endian, and sizes in parentheses are bytes.
+// docs/internals/format/compression.md. All integers are big-endian, and sizes in parentheses are
+// bytes.
 //
 //	tree          key          value
 //	registryTree  "d", ID (4)  dictionary record; see package zdict

@@ -22,7 +22,7 @@ func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
 	if got := decodeUsage(appendUsage(nil, usage{refCount: 5, registeredTx: 258})); got.refCount != 5 || got.registeredTx != 258 {
 		t.Errorf("decodeUsage = %+v, want 5 references and transaction 258", got)
 	}
-	text, err := os.ReadFile("../../../docs/format/compression.md")
+	text, err := os.ReadFile("../../../docs/internals/format/compression.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
 		"| `" + usageTree + "`, fixed-size, 16 bytes | id |",
 	} {
 		if !strings.Contains(string(text), phrase) {
-			t.Errorf("docs/format/compression.md does not contain %q", phrase)
+			t.Errorf("docs/internals/format/compression.md does not contain %q", phrase)
 		}
 	}
 }

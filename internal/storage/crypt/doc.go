@@ -3,7 +3,7 @@
 // crypto/cipher, to seal is to encrypt and authenticate, and to open is to verify and decrypt.
 //
 // Start at Keys in keys.go, then SealPage and OpenPage in page.go. The byte layout is in format.go
-// and docs/format/encryption.md, which a test keeps in agreement.
+// and docs/internals/format/encryption.md, which a test keeps in agreement.
 //
 // A database has one random 32-byte key, which never encrypts anything directly. Each environment
 // derives three keys from it, for pages, journal records and header files. Each page and record is

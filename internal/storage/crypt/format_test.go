@@ -142,9 +142,9 @@ func shortDigest(b []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// The table in docs/format/encryption.md must match the layout that SealPage produces.
+// The table in docs/internals/format/encryption.md must match the layout that SealPage produces.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/encryption.md")
+	text, err := os.ReadFile("../../../docs/internals/format/encryption.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		"`rookery pages 1`", "`rookery journal 1`", "`rookery header 1`", "| 1 | " + crypt.AESGCM.String(), "| 2 | " + crypt.ChaCha20Poly1305.String(),
 	} {
 		if !strings.Contains(string(text), phrase) {
-			t.Errorf("docs/format/encryption.md does not contain %s", phrase)
+			t.Errorf("docs/internals/format/encryption.md does not contain %s", phrase)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestFormat_MatchesDocumentedOffsets(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/images.md")
+	text, err := os.ReadFile("../../../docs/internals/format/images.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,8 @@
 //
 // Start at Space.Alloc and Space.Free (space.go). The searches for runs of clear bits are in
 // finder.go (all runs, in ascending order), finder_back.go (all runs, in descending order) and
-// fit.go (the best run near a preferred position). format.go and docs/format/freespace.md describe
-// the on-disk layout.
+// fit.go (the best run near a preferred position). format.go and docs/internals/format/freespace.md
+// describe the on-disk layout.
 //
 // Bitmap pages have fixed page numbers and are modified inside the write transaction like any other
 // page. Allocating or freeing a page therefore never has to allocate or free a page for the bitmap

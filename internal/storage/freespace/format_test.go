@@ -11,7 +11,7 @@ import (
 )
 
 func TestFormat_MatchesDocumentedConstants(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/freespace.md")
+	text, err := os.ReadFile("../../../docs/internals/format/freespace.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,9 +34,9 @@ func sampleExport() iometrics.Export {
 	}
 }
 
-// The example in docs/format/iometrics.md must be exactly the encoding of sampleExport.
+// The example in docs/internals/format/iometrics.md must be exactly the encoding of sampleExport.
 func TestExport_MatchesDocumentedFormat(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/format/iometrics.md")
+	page, err := os.ReadFile("../../../docs/internals/format/iometrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

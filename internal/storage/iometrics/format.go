@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Constants of the file format, which docs/format/iometrics.md describes.
+// Constants of the file format, which docs/internals/format/iometrics.md describes.
 const (
 	// FormatName identifies the format in the first line of a file.
 	FormatName = "rookery-io-metrics"

@@ -2,9 +2,9 @@
 // sequence of numbered files, each of which is called a journal. The package appends transactions
 // to the log, replays them, and recycles the files.
 //
-// Start at Log.Append (log.go) and Replay (replay.go). format.go and docs/format/journal.md
-// describe the record format. For backups, a Follower (follow.go) reads the records of a live log,
-// and a Rebuilder (rebuild.go) turns such records back into files.
+// Start at Log.Append (log.go) and Replay (replay.go). format.go and
+// docs/internals/format/journal.md describe the record format. For backups, a Follower (follow.go)
+// reads the records of a live log, and a Rebuilder (rebuild.go) turns such records back into files.
 //
 // A record holds one transaction: a header, followed by a diff against the previous version of each
 // page that the transaction modified (change.go, diff.go). The successor of a record is the record

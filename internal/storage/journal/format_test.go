@@ -9,10 +9,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The offsets and sizes in docs/format/journal.md must match the code. A field is identified by the
-// first word of its description in the document's table.
+// The offsets and sizes in docs/internals/format/journal.md must match the code. A field is
+// identified by the first word of its description in the document's table.
 func TestFormat_MatchesDocumentedFormat(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/journal.md")
+	text, err := os.ReadFile("../../../docs/internals/format/journal.md")
 	if err != nil {
 		t.Fatal(err)
 	}

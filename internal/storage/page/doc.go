@@ -2,7 +2,7 @@
 // checksum that covers them.
 //
 // Start at the table of offsets in format.go, then read Seal and Verify in checksum.go.
-// docs/format/page.md has the same table, and a test keeps the two in sync.
+// docs/internals/format/page.md has the same table, and a test keeps the two in sync.
 //
 // A run is a range of consecutive pages. An overflow run holds one value that is too large for the
 // page that refers to it. Only its first page has a header, and one checksum covers the whole run.

@@ -59,7 +59,7 @@ func TestFormat_MatchesDocumentedFormat(t *testing.T) {
 		got = append(got, fmt.Sprintf("%d %d %s", first, count, f.name))
 	}
 	var want []string
-	for _, row := range tableRows(t, "../../../docs/format/page.md", "offset") {
+	for _, row := range tableRows(t, "../../../docs/internals/format/page.md", "offset") {
 		want = append(want, strings.Join(row[:3], " "))
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -68,7 +68,7 @@ func TestFormat_MatchesDocumentedFormat(t *testing.T) {
 }
 
 func TestKinds_MatchDocumentedFormat(t *testing.T) {
-	rows := tableRows(t, "../../../docs/format/page.md", "kind")
+	rows := tableRows(t, "../../../docs/internals/format/page.md", "kind")
 	for i, row := range rows {
 		n, err := strconv.Atoi(row[0])
 		if err != nil {

@@ -3,8 +3,8 @@ package section
 import "github.com/rookerydb/rookery/internal/storage/page"
 
 // Fields returns the offset and length of each field in format.go, keyed by its name in
-// docs/format/section.md. The fields "offset" and "length" are relative to a slot, and all others
-// to the page.
+// docs/internals/format/section.md. The fields "offset" and "length" are relative to a slot, and
+// all others to the page.
 func Fields() map[string][2]int {
 	return map[string][2]int{
 		"first free": {firstFreeOff, 2},

@@ -15,7 +15,7 @@ import (
 // two numbers and a name.
 func docFields(t *testing.T) map[string][2]int {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/format/section.md")
+	text, err := os.ReadFile("../../../docs/internals/format/section.md")
 	must(t, err)
 	fields := map[string][2]int{}
 	for line := range strings.Lines(string(text)) {

@@ -14,7 +14,7 @@
 // concurrently, the later write wins regardless of the database's conflict resolution, and the
 // default revisions configuration does not apply (docstore.FailedDeliveriesCollection). Exports and
 // imports skip entries, because a task's ID is meaningless in another cluster. See
-// docs/adr/0081-dead-letters-and-http-delivery.md.
+// docs/internals/adr/0081-dead-letters-and-http-delivery.md.
 //
 // Any client that may write documents can change entries, so the package skips documents that
 // cannot be decoded as an entry.

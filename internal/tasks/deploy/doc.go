@@ -6,7 +6,7 @@
 // and writes the definitions of one database. Export returns the definitions as files. NewPlan
 // (plan.go) compares files with the database, and returns the changes that would make the database
 // match them. text.go defines what a file omits and how it is formatted. See
-// docs/adr/0103-definitions-as-files.md.
+// docs/internals/adr/0103-definitions-as-files.md.
 //
 // The package starts no goroutines and reads no files.
 package deploy

@@ -13,7 +13,7 @@
 // (loader.go) sends the previous one. An item of a batch is settled once it has been loaded, has
 // been skipped, or has become a dead letter (dead_letters.go). A retry is a dead letter that is to
 // be sent again. health.go pauses the task if too many documents fail, and dry_run.go implements
-// the dry run. See docs/adr/0098-etl-tasks.md.
+// the dry run. See docs/internals/adr/0098-etl-tasks.md.
 //
 // A transform's progress is recorded in two places (progress.go). The cluster saves the Progress of
 // all transforms as the task's position. In addition, each batch carries a checkpoint, which some

@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Progress is the state that the owner saves as the task's position. docs/format/position.md
-// describes its stored form.
+// Progress is the state that the owner saves as the task's position.
+// docs/internals/format/position.md describes its stored form.
 type Progress []TransformProgress
 
 // TransformProgress is the progress of one transform. A transform that has no progress starts at

@@ -10,7 +10,7 @@ import (
 )
 
 // absentFields tracks, for one query, the fields missing from all documents, so that they can be
-// left out of its auto-index. See docs/adr/0092-absent-fields.md.
+// left out of its auto-index. See docs/internals/adr/0092-absent-fields.md.
 type absentFields struct {
 	snapshot *storage.ReadTx // the snapshot that the query reads, or nil for the latest
 	// watch reports which of the query's fields an index has encountered in a document since the

@@ -34,7 +34,8 @@
 // safe_position.go explains how a cursor computes a cut that is safe to save. A Follower keeps the
 // other replicas ready to take over, and retains the tombstones that a task still needs. steps.go
 // merges several collections, and extensions.go adds counters and time series. The encoding is in
-// docs/format/position.md, and the rationale in docs/adr/0078-positions-that-move.md.
+// docs/internals/format/position.md, and the rationale in
+// docs/internals/adr/0078-positions-that-move.md.
 //
 // The package does not depend on queries, workers or the Raft log: the caller saves the position.
 // Each call of mutation.Is guards a deliberate bug for mutation testing, and returns false in

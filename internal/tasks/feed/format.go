@@ -10,7 +10,7 @@ import (
 )
 
 // An encoded position is the base64 form of the following fields. Numbers are varints, and a tick
-// is 100 ns. See also docs/format/position.md.
+// is 100 ns. See also docs/internals/format/position.md.
 //
 //	version      1 byte: 1, or 2 if extensions is present
 //	epoch        8 bytes

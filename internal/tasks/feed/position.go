@@ -15,7 +15,7 @@ import (
 
 // position describes the versions that need not be delivered again. Each cut and each listed
 // version is valid on its own, so omitting one can cause duplicates but never a gap.
-// docs/format/position.md describes the encoding.
+// docs/internals/format/position.md describes the encoding.
 type position struct {
 	// epoch identifies one start or restart of the task, and is part of the key of its bookmarks.
 	// It is random, or 0 if the task has not started. It is unrelated to the epochs of a replica.

@@ -13,7 +13,7 @@ import (
 )
 
 // Progress is the state that a task's owner saves for the next owner and for operators.
-// docs/format/raft.md describes its encoding.
+// docs/internals/format/raft.md describes its encoding.
 type Progress struct {
 	Position  string    `json:",omitempty"` // format depends on the kind of task; empty means the beginning
 	Processed int64     `json:",omitempty"` // total over all owners

@@ -6,7 +6,7 @@
 // which yields a plan for each message: the writes that its script would make. commit.go is the
 // database command that applies these plans. A message that fails is stored in full as a dead
 // letter (dead_letter.go, dead_letter_retry.go). Try runs a script without writing. See
-// docs/adr/0100-message-brokers.md.
+// docs/internals/adr/0100-message-brokers.md.
 //
 // So that no message is applied twice, the same transaction writes checkpoints (checkpoints.go),
 // which are documents of two kinds. One kind holds the offsets of a Kafka topic. The other kind, a

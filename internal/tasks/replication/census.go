@@ -21,7 +21,7 @@ import (
 // longer be sent. Before any other replication, a source then sends it a census, which is the list
 // of all document IDs. The replica deletes each document that is missing from the list and whose
 // version is settled: all other replicas had that version, so it must have been deleted. Its own
-// unreplicated writes are not settled, and survive. See docs/adr/0054.
+// unreplicated writes are not settled, and survive. See docs/internals/adr/0054.
 
 // replicaVectors holds the known and settled vectors of a replica.
 type replicaVectors struct{ known, settled changevector.Vector }

@@ -45,15 +45,15 @@
 // are meanwhile on standby, and send it nothing.
 //
 // A replica whose files may have been rolled back starts a new epoch before it writes (epoch.go,
-// external_rollback.go; docs/adr/0106). If it has already reused etags, it forks: it reissues those
-// writes in a new epoch (fork.go).
+// external_rollback.go; docs/internals/adr/0106). If it has already reused etags, it forks: it
+// reissues those writes in a new epoch (fork.go).
 //
 // Writes can wait for a majority of the replicas (quorum.go). Bulk loads slow down before that
 // majority lags (throttle.go), and large attachments are copied before they are attached
 // (staging.go).
 //
-// Connections come from package cluster/transport. The rationale is in docs/adr/0046, and the
-// messages are in docs/format/cluster-connections.md.
+// Connections come from package cluster/transport. The rationale is in docs/internals/adr/0046, and
+// the messages are in docs/internals/format/cluster-connections.md.
 //
 // # Between groups
 //
@@ -65,7 +65,7 @@
 //
 // The change vector of an external change lists its holders, which are the groups known to have
 // that version. A change is not sent to a holder, which prevents loops. The rationale is in
-// docs/adr/0101, and the messages are in docs/format/external-replication.md.
+// docs/internals/adr/0101, and the messages are in docs/internals/format/external-replication.md.
 //
 // # Concurrency
 //

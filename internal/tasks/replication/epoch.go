@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// EpochOptions configure the protection against files that were rolled back; see docs/adr/0106.
+// EpochOptions configure the protection against files that were rolled back; see
+// docs/internals/adr/0106.
 type EpochOptions struct {
 	// Allowed reports whether the cluster version permits epochs.
 	Allowed func() bool

@@ -15,7 +15,7 @@ import (
 // standby. The exclusive right to feed the replica is called the turn. The replica grants the turn
 // itself, because only it knows which nodes can reach it, so a takeover needs neither a leader nor
 // a Raft command. The mentor that the cluster designates is merely the first source allowed to
-// request the turn. See docs/adr/0073.
+// request the turn. See docs/internals/adr/0073.
 
 // Mentoring describes how another replica is to be fed. The zero value is for a regular member, to
 // which all replicas send.

@@ -14,8 +14,9 @@ const (
 	ContentService = "replicate/contents" // attachment contents
 )
 
-// Message kinds. See docs/format/cluster-connections.md. External replication uses some of the same
-// kinds, with openKind for its hello; see docs/format/external-replication.md.
+// Message kinds. See docs/internals/format/cluster-connections.md. External replication uses some
+// of the same kinds, with openKind for its hello; see
+// docs/internals/format/external-replication.md.
 const (
 	openKind = iota + 1
 	acceptKind

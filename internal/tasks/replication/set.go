@@ -340,7 +340,8 @@ func (s *Set) nextKnownChange() <-chan struct{} {
 // overdue ones have. known is this replica's known vector.
 //
 // It uses the vectors that arrived with each replica's batches rather than acknowledgements. That
-// guarantees that no version older than a settled delete is still in flight; see docs/adr/0046.
+// guarantees that no version older than a settled delete is still in flight; see
+// docs/internals/adr/0046.
 func (s *Set) computeSettled(known changevector.Vector) changevector.Vector {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,8 @@ const headerName = "@backup"
 // headerVersion is the version of the backup format, which a restore must support.
 const headerVersion = 1
 
-// Header describes the database state that a backup contains. See also docs/format/dump.md.
+// Header describes the database state that a backup contains. See also
+// docs/internals/format/dump.md.
 type Header struct {
 	Version     int
 	Replica     string

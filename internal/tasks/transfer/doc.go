@@ -5,9 +5,9 @@
 // kind of item; a plain file (JSON, JSON Lines or CSV) holds only documents. The data of an
 // attachment (its content, or blob) is a separate item, to which documents refer by hash.
 //
-// This package defines the JSON of the items, as described in docs/format/dump.md. Each kind of
-// item has a source (documents.go, extensions.go, values.go), which reads it from the database, and
-// a prepare function (prepare.go), which turns it into a command.
+// This package defines the JSON of the items, as described in docs/internals/format/dump.md. Each
+// kind of item has a source (documents.go, extensions.go, values.go), which reads it from the
+// database, and a prepare function (prepare.go), which turns it into a command.
 //
 // An export reads one snapshot of the database in batches of about a megabyte. Between batches it
 // cannot block writes: if they need the memory that the snapshot occupies, the export continues on

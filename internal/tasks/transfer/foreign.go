@@ -13,7 +13,7 @@ import (
 )
 
 // This file supports imports from other database systems, beyond the conversions that package dump
-// makes. See docs/adr/0090-other-databases.md.
+// makes. See docs/internals/adr/0090-other-databases.md.
 
 // originalKeys records what became of the documents' keys from the source system, so that the
 // report can point out keys that got a prefix, lack one, or were not used.

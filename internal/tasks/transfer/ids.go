@@ -23,7 +23,7 @@ const (
 )
 
 // idAssigner holds the state for assigning IDs to the documents of a plain file; see
-// docs/adr/0091-repeatable-imports.md. It is owned by the reading goroutine.
+// docs/internals/adr/0091-repeatable-imports.md. It is owned by the reading goroutine.
 type idAssigner struct {
 	collection string // the collection for which seed and prefix were computed
 	seed       uint64

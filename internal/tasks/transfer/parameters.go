@@ -26,10 +26,10 @@ type parameter struct {
 	set        func(value string) (want string)
 }
 
-// SetParameters parses the import parameters described in docs/http.md. The callback looks up a
-// parameter by name. Empty values are ignored, and so are repetitions of a parameter that is not
-// repeatable. SetParameters also rejects a limit outside a dry run, and an idPrefix that does not
-// end in a slash if the server is to generate the IDs.
+// SetParameters parses the import parameters described in docs/reference/http. The
+// callback looks up a parameter by name. Empty values are ignored, and so are repetitions of a
+// parameter that is not repeatable. SetParameters also rejects a limit outside a dry run, and an
+// idPrefix that does not end in a slash if the server is to generate the IDs.
 //
 // The command line reads a file itself before it sends the file to the server. Both use this
 // method, so that they interpret the parameters identically. Any error is a *ParameterError or a

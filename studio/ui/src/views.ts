@@ -18,7 +18,7 @@ export interface View {
   parentPath?: string; // for a view that is not a tab (see sections.ts), the tab from which it is reached
   tabTitle?: string; // the label of the tab, if it differs from the title
   keywords?: string; // extra search keywords
-  help: string; // the page in docs, with an optional anchor: "backup.md#restore"
+  help: string; // the page in docs, with an optional anchor: "operate/backup.md#restore"
   load: () => Promise<{ default: Component }>;
 }
 
@@ -37,7 +37,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "dashboard live charts requests writes indexing size",
-    help: "studio.md#overview",
+    help: "reference/studio.md#overview",
     load: () => import("./views/overview/Overview.svelte"),
   },
   {
@@ -47,7 +47,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "collections table list filter sort export csv json delete",
-    help: "studio-documents.md",
+    help: "reference/studio.md#documents",
     load: () => import("./views/documents/Documents.svelte"),
   },
   {
@@ -56,7 +56,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "documents",
-    help: "studio.md#document",
+    help: "reference/studio.md#document",
     load: () => withEditor(import("./views/document/Document.svelte")),
   },
   {
@@ -66,7 +66,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "rql search select facets map timings explain samples code",
-    help: "rql.md",
+    help: "develop/queries.md",
     load: () => withEditor(import("./views/query/Query.svelte")),
   },
   {
@@ -75,7 +75,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "fields types columns structure collection examples mixed",
-    help: "studio-documents.md#schema",
+    help: "reference/studio.md#schema",
     load: () => import("./views/schema/Schema.svelte"),
   },
   {
@@ -84,7 +84,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "versions resolve merge",
-    help: "conflicts.md",
+    help: "develop/isolation.md#conflicts",
     load: () => import("./views/conflicts/Conflicts.svelte"),
   },
   {
@@ -93,7 +93,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "deleted documents restore",
-    help: "studio.md#revisions-bin",
+    help: "reference/studio.md#revisions-bin",
     load: () => import("./views/documents/RevisionsBin.svelte"),
   },
   {
@@ -102,7 +102,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "cmpxchg cluster values atomic guards",
-    help: "studio.md#compare-exchange",
+    help: "reference/studio.md#compare-exchange",
     load: () => import("./views/cluster-values/CompareExchange.svelte"),
   },
   {
@@ -111,7 +111,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "ids numbers",
-    help: "studio.md#identities",
+    help: "reference/studio.md#identities",
     load: () => import("./views/cluster-values/Identities.svelte"),
   },
   {
@@ -121,7 +121,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "stale progress reset pause lock priority",
-    help: "studio.md#indexes",
+    help: "reference/studio.md#indexes",
     load: () => import("./views/indexes/Indexes.svelte"),
   },
   {
@@ -131,7 +131,7 @@ export const views: View[] = [
     needs: "read",
     parentPath: "indexes",
     keywords: "new definition map reduce fields",
-    help: "definitions.md",
+    help: "develop/index-definitions.md",
     load: () => withEditor(import("./views/indexes/Index.svelte")),
   },
   {
@@ -140,7 +140,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "indexes",
-    help: "guides/indexing.md#terms-what-an-index-contains",
+    help: "develop/indexing.md#terms-what-an-index-contains",
     load: () => import("./views/indexes/Terms.svelte"),
   },
   {
@@ -150,7 +150,7 @@ export const views: View[] = [
     needs: "read",
     parentPath: "indexes",
     keywords: "failed",
-    help: "studio.md#indexing-errors",
+    help: "reference/studio.md#indexing-errors",
     load: () => import("./views/indexes/IndexErrors.svelte"),
   },
   {
@@ -159,7 +159,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "batches slow speed timeline steps",
-    help: "studio.md#indexing-performance",
+    help: "reference/studio.md#indexing-performance",
     load: () => import("./views/index-performance/IndexPerformance.svelte"),
   },
   {
@@ -168,7 +168,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "results groups tree rows partial",
-    help: "studio.md#map-reduce",
+    help: "reference/studio.md#map-reduce",
     load: () => import("./views/map-reduce/MapReduce.svelte"),
   },
   {
@@ -177,7 +177,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "full-text search tokenizer filters stemming stop words terms",
-    help: "studio.md#analyzers",
+    help: "reference/studio.md#analyzers",
     load: () => import("./views/analyzers/Analyzers.svelte"),
   },
   {
@@ -186,7 +186,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "analyzers",
-    help: "definitions.md#analyzers",
+    help: "develop/index-definitions.md#analyzers",
     load: () => withEditor(import("./views/analyzers/Analyzer.svelte")),
   },
   {
@@ -195,7 +195,7 @@ export const views: View[] = [
     of: "database",
     needs: "write",
     keywords: "update script javascript change many",
-    help: "patching.md",
+    help: "develop/patching.md",
     load: () => withEditor(import("./views/patch/Patch.svelte")),
   },
   {
@@ -204,7 +204,7 @@ export const views: View[] = [
     of: "database",
     needs: "admin",
     keywords: "dump csv json lines file restore load",
-    help: "import.md",
+    help: "integrate/import.md",
     load: () => import("./views/transfer/Import.svelte"),
   },
   {
@@ -213,7 +213,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "dump csv json lines file download",
-    help: "studio.md#import-and-export",
+    help: "reference/studio.md#import-and-export",
     load: () => import("./views/transfer/Export.svelte"),
   },
   {
@@ -222,7 +222,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "workers queues webhooks dead letters retries lag feed consumers",
-    help: "studio-subscriptions.md",
+    help: "reference/studio.md#subscriptions",
     load: () => import("./views/subscriptions/Subscriptions.svelte"),
   },
   {
@@ -231,7 +231,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "subscriptions",
-    help: "studio-subscriptions.md#lag-and-rate",
+    help: "reference/studio.md#lag-and-rate",
     load: () => import("./views/subscriptions/Subscription.svelte"),
   },
   {
@@ -240,7 +240,7 @@ export const views: View[] = [
     of: "database",
     needs: "write",
     parentPath: "subscriptions",
-    help: "subscriptions.md#creating-and-changing",
+    help: "develop/subscriptions.md#creating-and-changing",
     load: () => withEditor(import("./views/subscriptions/EditSubscription.svelte")),
   },
   {
@@ -250,7 +250,7 @@ export const views: View[] = [
     of: "both",
     needs: "read",
     keywords: "owner background expiration refresh pause restart preferred node etl queue sink external replication hub lag",
-    help: "studio-tasks.md",
+    help: "reference/studio.md#tasks",
     load: () => import("./views/tasks/Tasks.svelte"),
   },
   {
@@ -259,7 +259,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "tasks",
-    help: "studio-tasks.md#etl",
+    help: "reference/studio.md#etl",
     load: () => withEditor(import("./views/etl/Etl.svelte")),
   },
   {
@@ -268,7 +268,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "tasks",
-    help: "studio-tasks.md#queue-sinks",
+    help: "reference/studio.md#queue-sinks",
     load: () => withEditor(import("./views/queue-sink/QueueSink.svelte")),
   },
   {
@@ -277,7 +277,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     parentPath: "tasks",
-    help: "studio-tasks.md#replication",
+    help: "reference/studio.md#replication",
     load: () => import("./views/replication/Replication.svelte"),
   },
   {
@@ -286,7 +286,7 @@ export const views: View[] = [
     of: "database",
     needs: "admin",
     keywords: "postgresql mysql sql server kafka rabbitmq elasticsearch parquet credentials",
-    help: "studio-tasks.md#connection-strings",
+    help: "reference/studio.md#connection-strings",
     load: () => import("./views/connections/Connections.svelte"),
   },
   {
@@ -295,7 +295,7 @@ export const views: View[] = [
     of: "database",
     needs: "admin",
     keywords: "environments production deploy diff apply version control",
-    help: "studio-tasks.md#definitions",
+    help: "reference/studio.md#definitions",
     load: () => import("./views/definitions/Definitions.svelte"),
   },
   {
@@ -304,7 +304,7 @@ export const views: View[] = [
     of: "both",
     needs: "read",
     keywords: "running progress cancel long work",
-    help: "studio.md#operations",
+    help: "reference/studio.md#operations",
     load: () => import("./views/operations/Operations.svelte"),
   },
   {
@@ -313,7 +313,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "counts sizes change vector transactions stats",
-    help: "studio.md#statistics",
+    help: "reference/studio.md#statistics",
     load: () => import("./views/statistics/Statistics.svelte"),
   },
   {
@@ -323,7 +323,7 @@ export const views: View[] = [
     of: "database",
     needs: "admin",
     keywords: "restore point in time recover schedule snapshot drill verify retention s3 azure sftp",
-    help: "studio-backups.md",
+    help: "reference/studio.md#backups",
     load: () => import("./views/backups/Backups.svelte"),
   },
   {
@@ -332,7 +332,7 @@ export const views: View[] = [
     of: "both",
     needs: "admin",
     parentPath: "backups",
-    help: "studio-backups.md#schedules",
+    help: "reference/studio.md#schedules",
     load: () => import("./views/backups/EditSchedule.svelte"),
   },
   {
@@ -341,7 +341,7 @@ export const views: View[] = [
     of: "database",
     needs: "operator",
     keywords: "group topology members promotable rehab mentor replication factor lag dynamic distribution",
-    help: "studio-cluster.md#replicas",
+    help: "reference/studio.md#replicas",
     load: () => import("./views/cluster/Replicas.svelte"),
   },
   {
@@ -350,7 +350,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "configuration expiry refresh retention history delete",
-    help: "studio.md#revisions-and-expiration",
+    help: "reference/studio.md#revisions-and-expiration",
     load: () => import("./views/revisions-expiration/RevisionsAndExpiration.svelte"),
   },
   {
@@ -359,7 +359,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "policies retention rollups named values configuration",
-    help: "studio.md#time-series",
+    help: "reference/studio.md#time-series",
     load: () => import("./views/time-series/TimeSeries.svelte"),
   },
   {
@@ -368,7 +368,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     keywords: "documents dictionaries disk space size configuration",
-    help: "studio.md#compression",
+    help: "reference/studio.md#compression",
     load: () => import("./views/compression/Compression.svelte"),
   },
   {
@@ -378,7 +378,7 @@ export const views: View[] = [
     of: "database",
     needs: "admin",
     keywords: "configuration options",
-    help: "settings.md",
+    help: "reference/settings.md",
     load: () => import("./views/settings/Settings.svelte"),
   },
   {
@@ -387,7 +387,7 @@ export const views: View[] = [
     of: "both",
     needs: "read",
     keywords: "journal flush sync writes timeline slow",
-    help: "studio.md#disk-io",
+    help: "reference/studio.md#disk-io",
     load: () => import("./views/io/IO.svelte"),
   },
   {
@@ -396,7 +396,7 @@ export const views: View[] = [
     of: "both",
     needs: "read",
     keywords: "slow kill now",
-    help: "studio.md#running-queries",
+    help: "reference/studio.md#running-queries",
     load: () => import("./views/running-queries/RunningQueries.svelte"),
   },
   {
@@ -405,7 +405,7 @@ export const views: View[] = [
     of: "both",
     needs: "read",
     keywords: "disk space size report pages free tables trees journals",
-    help: "studio.md#storage",
+    help: "reference/studio.md#storage",
     load: () => import("./views/storage/Storage.svelte"),
   },
   {
@@ -414,7 +414,7 @@ export const views: View[] = [
     of: "both",
     needs: "operator",
     keywords: "processor cpu goroutines garbage collection heap",
-    help: "studio.md#memory",
+    help: "reference/studio.md#memory",
     load: () => import("./views/memory/Memory.svelte"),
   },
   {
@@ -423,7 +423,7 @@ export const views: View[] = [
     of: "both",
     needs: "operator",
     keywords: "requests http watch slow failed rates",
-    help: "studio.md#traffic-watch",
+    help: "reference/studio.md#traffic-watch",
     load: () => import("./views/traffic/Traffic.svelte"),
   },
   {
@@ -432,7 +432,7 @@ export const views: View[] = [
     of: "both",
     needs: "operator",
     keywords: "logs errors warnings messages download level",
-    help: "studio.md#logs",
+    help: "reference/studio.md#logs",
     load: () => import("./views/logs/Logs.svelte"),
   },
   {
@@ -441,7 +441,7 @@ export const views: View[] = [
     of: "both",
     needs: "admin",
     keywords: "support help trouble archive zip download",
-    help: "studio.md#debug-package",
+    help: "reference/studio.md#debug-package",
     load: () => import("./views/debug-package/DebugPackage.svelte"),
   },
   {
@@ -451,7 +451,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "nodes members leader replication lag join add remove topology drain upgrade",
-    help: "studio-cluster.md",
+    help: "reference/studio.md#cluster",
     load: () => import("./views/cluster/Cluster.svelte"),
   },
   {
@@ -460,7 +460,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "cluster decisions suspend resume rehab replace",
-    help: "observer.md",
+    help: "operate/cluster.md#the-observer",
     load: () => import("./views/cluster/Observer.svelte"),
   },
   {
@@ -469,7 +469,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "cluster log history elections joins refusals",
-    help: "events.md",
+    help: "operate/maintenance.md#the-event-log",
     load: () => import("./views/cluster/Events.svelte"),
   },
   {
@@ -478,7 +478,7 @@ export const views: View[] = [
     of: "server",
     needs: "user",
     keywords: "create delete new",
-    help: "studio.md#databases",
+    help: "reference/studio.md#databases",
     load: () => import("./views/databases/Databases.svelte"),
   },
   {
@@ -487,7 +487,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "server-wide schedules all databases proven",
-    help: "studio-backups.md",
+    help: "reference/studio.md#backups",
     load: () => import("./views/backups/ServerBackups.svelte"),
   },
   {
@@ -497,7 +497,7 @@ export const views: View[] = [
     needs: "operator",
     parentPath: "backups",
     keywords: "backup recover disaster bucket folder s3 azure sftp",
-    help: "backup.md#restore",
+    help: "operate/backup.md#restore",
     load: () => import("./views/backups/RestoreFromTarget.svelte"),
   },
   {
@@ -507,7 +507,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "security users permissions certificates api keys join tokens revoke tls",
-    help: "security.md#users-and-permissions",
+    help: "operate/security.md#users-and-permissions",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -516,7 +516,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "security refused sign-in login verify",
-    help: "security.md#audit-log",
+    help: "operate/security.md#audit-log",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -525,7 +525,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "security ca node certificates rotate renew tls",
-    help: "security.md#replace-the-ca",
+    help: "operate/security.md#replace-the-ca",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -534,7 +534,7 @@ export const views: View[] = [
     of: "server",
     needs: "operator",
     keywords: "configuration options environment",
-    help: "settings.md",
+    help: "reference/settings.md",
     load: () => import("./views/settings/Settings.svelte"),
   },
   {
@@ -543,7 +543,7 @@ export const views: View[] = [
     of: "both",
     needs: "user",
     keywords: "help documentation docs guides reference",
-    help: "studio.md",
+    help: "reference/studio.md",
     load: () => import("./views/manual/Manual.svelte"),
   },
 ];

@@ -15,7 +15,7 @@ import { Server, tempDir } from "../../../test/e2e/server.mjs";
 
 // AXE is the source of axe-core, the accessibility checker that assertAccessible runs in the page.
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const SCREENSHOT_DIR = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
+const SCREENSHOT_DIR = fileURLToPath(new URL("../../../docs/images", import.meta.url));
 const BROWSER_NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 // The last flag resolves db.rookery.test to this machine. Under that name, a page cannot know that
 // it is talking to a loopback address, so tests can see how the Studio treats a remote server.
@@ -189,7 +189,7 @@ export async function setEditorText(page, label, text) {
   await page.keyboard.press("Escape");
 }
 
-// saveScreenshot writes a screenshot to docs/studio/NAME.png if ROOKERY_PICTURES is set.
+// saveScreenshot writes a screenshot to docs/images/NAME.png if ROOKERY_PICTURES is set.
 export async function saveScreenshot(page, name) {
   if (!process.env.ROOKERY_PICTURES) return;
   mkdirSync(SCREENSHOT_DIR, { recursive: true });

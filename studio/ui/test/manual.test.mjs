@@ -27,10 +27,15 @@ test("the manual", async (t) => {
 
     await article.getByRole("link", { name: "guides", exact: true }).click();
     await assertAtHeading("First steps");
-    await page.getByLabel("Search titles and headings").fill("retention");
-    await page.getByRole("navigation", { name: "Pages of the manual" }).getByRole("link", { name: "Retention", exact: true }).click();
+    const list = page.getByRole("navigation", { name: "Pages of the manual" });
+    assert.deepEqual((await list.locator("summary").allInnerTexts()).slice(0, 5), ["Start", "Develop", "Integrate", "Operate", "Reference"]);
+    await page.getByLabel("Search the manual").fill("RANSOMWARE credentials"); // in no heading
+    await list.getByRole("link", { name: "Targets", exact: true }).first().waitFor();
+    await assertAccessibleInBothThemes(page);
+    await page.getByLabel("Search the manual").fill("retention");
+    await list.getByRole("link", { name: "Retention", exact: true }).first().click();
     await assertAtHeading("Retention");
-    assert.match(page.url(), /#\/db\/Northwind\/manual\?page=backup.md&at=retention$/);
+    assert.match(page.url(), /#\/db\/Northwind\/manual\?page=operate%2Fbackup.md&at=retention$/);
     for (const _ of ["First steps", "Time series", "the view"]) await page.goBack();
     await page.getByText("No policies yet").waitFor();
     assert.deepEqual(
@@ -71,9 +76,10 @@ test("the manual", async (t) => {
   });
 
   await t.test("shows markup as text, and says when a page is missing", async () => {
-    const body = "# T\n\n<!-- hidden -->\n\n<img src=x onerror=alert(1)>\n\n[run](javascript:alert(1)) [up](../README.md) `<b>` &lt;i&gt;";
+    const body = "# T\n\n<!-- hidden -->\n\n<img src=x onerror=alert(1)>\n\n[run](javascript:alert(1)) [up](../../README.md) `<b>` &lt;i&gt;";
+    // rql.md is the address that the page had in an earlier release.
     const page = await studio.page("#/manual?page=rql.md", {
-      prepare: (page) => page.route("**/manual/rql.md", (route) => route.fulfill({ body })),
+      prepare: (page) => page.route("**/manual/develop/queries.md", (route) => route.fulfill({ body })),
     });
     const article = page.getByRole("article");
     await article.getByText("run up <b> <i>").waitFor();
@@ -88,8 +94,8 @@ test("the manual", async (t) => {
     await page.getByRole("row").getByRole("link", { name: "backup", exact: true }).click();
     await page.getByRole("heading", { name: "Backup and restore" }).waitFor();
     await page.getByRole("button", { name: "All pages" }).click();
-    await page.getByRole("link", { name: "RQL reference" }).click();
-    await page.getByRole("heading", { name: "RQL reference" }).waitFor();
+    await page.getByRole("link", { name: "Production checklist" }).click();
+    await page.getByRole("heading", { name: "Production checklist" }).waitFor();
     await assertAccessibleInBothThemes(page);
   });
 });

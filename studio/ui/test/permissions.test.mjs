@@ -196,6 +196,7 @@ test("a URL does not open a forbidden view, and new permissions apply without a 
 
   await grant({ Northwind: "Admin" });
   await page.getByRole("link", { name: "Settings", exact: true }).click();
+  await page.getByRole("link", { name: "Database", exact: true }).click();
   await page
     .getByRole("button", { name: /^Change / })
     .first()

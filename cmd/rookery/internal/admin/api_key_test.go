@@ -68,9 +68,7 @@ func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	runAPIKey(id, "list", httpsURL, withKey)
 	runAPIKey("needs an API key", "token", httpsURL)
 	runAPIKey(errcode.KeyFormat.Code, "list", httpsURL, "--key-file="+os.Getenv("ROOKERY_CA"))
-	if got := runAPIKey("", "list", httpsURL, asAdmin, "-o", "ndjson"); !strings.Contains(got, `{"Id":"`+id+`"`) {
-		t.Errorf("list -o ndjson printed %q, want the key %s", got, id)
-	}
+	runAPIKey(`{"Id":"`+id+`"`, "list", httpsURL, asAdmin, "-o", "ndjson")
 	if got := runAPIKey("not the key", "list", httpsURL, "--key-file="+key) + runAPIKey("32 hexadecimal", "revoke", httpsURL, key, asAdmin); strings.Contains(got, id) {
 		t.Errorf("an error message leaks the key: %s", got)
 	}

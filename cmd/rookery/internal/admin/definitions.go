@@ -22,7 +22,7 @@ func newDefinitionsCommand() *cobra.Command {
 		Use: "definitions", Short: "Keep indexes, tasks and policies in files, and apply them to other environments",
 	},
 		`FOLDER has one JSON file for each index, analyzer, sorter, subscription, backup task, ETL task, queue sink, replication task and policy, for version control.
-Files hold no secrets: tasks name their connection strings, which each environment has for itself. See docs/guides/environments.md.`)
+Files hold no secrets: tasks name their connection strings, which each environment has for itself. See docs/operate/environments.md.`)
 	cmd.Example = `  rookery definitions export http://127.0.0.1:8080/Northwind definitions
   rookery definitions diff http://127.0.0.1:8080/Northwind definitions
   rookery definitions apply http://127.0.0.1:8080/Northwind definitions --yes`

@@ -79,7 +79,7 @@ func newDocumentPatchCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/docs",
 		cli.WithLongHelp(withParamFlag(cmd),
 			`SCRIPT is JavaScript: this is the document, and args has the parameters. Use @FILE for a file, or "-" for standard input.
-See docs/patching.md.`))
+See docs/develop/patching.md.`))
 }
 
 // byQueryFlags holds the flags that patch-by-query and delete-by-query share.

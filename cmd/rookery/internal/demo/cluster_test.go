@@ -125,7 +125,7 @@ func TestDemoCluster_FollowsTheGuide(t *testing.T) {
 		t.Skip("waits a minute for the observer")
 	}
 	t.Parallel()
-	guide, err := os.ReadFile("../../../../docs/guides/failover.md")
+	guide, err := os.ReadFile("../../../../docs/operate/failover.md")
 	if err != nil {
 		t.Fatal(err)
 	}

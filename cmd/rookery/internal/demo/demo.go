@@ -157,7 +157,7 @@ func runExamples(ctx context.Context, out io.Writer, base string) error {
 }
 
 // deleteAutoIndexes deletes the auto-indexes that the example queries created. The guides in
-// docs/guides start from this database and show how a first query creates its index, so that index
+// the manual start from this database and show how a first query creates its index, so that index
 // must not exist yet.
 func deleteAutoIndexes(ctx context.Context, dbURL string) error {
 	text, err := cli.Call(ctx, http.MethodGet, dbURL+"/indexes?namesOnly=true", "")

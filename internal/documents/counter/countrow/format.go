@@ -25,7 +25,7 @@ import (
 //	part      zero-based replica index; First; Last - First; Sum, signed;
 //	          Removed - First + 1, or 0 for none; if not 0, RemovedSum, signed
 //
-// docs/format/counter.md describes the same format.
+// docs/internals/format/counter.md describes the same format.
 const (
 	Kind = 7
 

@@ -29,7 +29,7 @@ package docrow
 // time whose version the second vector contains, because the removing replica had already dropped
 // them.
 //
-// See also docs/format/document.md.
+// See also docs/internals/format/document.md.
 const (
 	FieldKey           = 0
 	FieldID            = 1

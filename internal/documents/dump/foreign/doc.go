@@ -6,7 +6,8 @@
 // its primary key in the other database, such as MongoDB's _id. raven.go converts the items of
 // RavenDB dumps, and shape.go detects a document that is probably a list of documents. Everything
 // that is changed or skipped is counted in a Log (log.go), whose messages are shown to users. The
-// conversions are tabulated in docs/other-databases.md and, for RavenDB, in docs/format/dump.md.
+// conversions are tabulated in docs/integrate/import.md and, for RavenDB, in
+// docs/internals/format/dump.md.
 //
 // A conversion depends only on the value and the options, so a resumed import produces the same
 // documents. Splitting a file into values is the job of package dump. The package starts no

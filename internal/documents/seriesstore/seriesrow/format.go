@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// This is the disk format of time series; see also docs/format/timeseries.md. Integers are
-// big-endian.
+// This is the disk format of time series; see also docs/internals/format/timeseries.md. Integers
+// are big-endian.
 //
 // A series key consists of the lowercase document ID, a zero byte, the lowercase series name, and a
 // zero byte. Neither IDs nor names contain control characters.

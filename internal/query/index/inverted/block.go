@@ -12,7 +12,7 @@ import (
 // term costs one small entry, and a frequent term is read in large steps.
 //
 // A block with up to 511 rows is a sorted list of two bytes per row, and a larger one is a bitmap
-// of 1,024 bytes. docs/adr/0034-inverted-index.md compares other sizes.
+// of 1,024 bytes. docs/internals/adr/0034-inverted-index.md compares other sizes.
 const (
 	blockBits   = 13
 	blockRows   = 1 << blockBits

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// appendFieldData appends one field of a row's record to the arena; see docs/format/inverted.md. If
-// v is the first array in f, it also sets f.Arrays and queues f to be saved.
+// appendFieldData appends one field of a row's record to the arena; see
+// docs/internals/format/inverted.md. If v is the first array in f, it also sets f.Arrays and queues
+// f to be saved.
 func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	flags := uint64(0)
 	body := w.flush.scratch[:0]

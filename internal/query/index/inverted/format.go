@@ -1,6 +1,6 @@
 package inverted
 
-// An index consists of five trees. docs/format/inverted.md describes their encoding.
+// An index consists of five trees. docs/internals/format/inverted.md describes their encoding.
 const (
 	fieldsName = "inverted/fields" // field name -> field number and options
 	idsName    = "inverted/ids"    // document ID -> row numbers

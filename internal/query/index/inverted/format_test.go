@@ -19,9 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The example in docs/format/inverted.md matches the bytes that are written.
+// The example in docs/internals/format/inverted.md matches the bytes that are written.
 func TestFormat_RecordMatchesDocs(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/format/inverted.md")
+	page, err := os.ReadFile("../../../../docs/internals/format/inverted.md")
 	if err != nil {
 		t.Fatal(err)
 	}

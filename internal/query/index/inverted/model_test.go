@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// model is a naive index that scans every row. It is a literal implementation of docs/querying.md.
+// model is a naive index that scans every row. It is a literal implementation of
+// docs/develop/queries.md.
 type model map[string][]jsondoc.Doc // by lowercase ID; each row is an object of its fields
 
 type modelRow struct {

@@ -21,8 +21,8 @@
 // work that differs between the writers is behind the interface aggregator. View (view.go) reads
 // results, and Inspector (tree_path.go) shows how a result derives from its rows.
 //
-// docs/adr/0035-map-reduce.md explains the design. format.go and docs/format/reduce.md describe the
-// storage format.
+// docs/internals/adr/0035-map-reduce.md explains the design. format.go and
+// docs/internals/format/reduce.md describe the storage format.
 //
 // The package knows nothing about stored documents, index definitions or the inverted index that
 // searches the results. It takes no locks and starts no goroutines.

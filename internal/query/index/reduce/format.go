@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// The storage format, which docs/format/reduce.md also describes. It consists of three B+trees.
-// Numbers without a stated size are uvarints, and "bytes" are prefixed with their length.
+// The storage format, which docs/internals/format/reduce.md also describes. It consists of three
+// B+trees. Numbers without a stated size are uvarints, and "bytes" are prefixed with their length.
 //
 // The tree reduce-documents maps a document ID to:
 //

@@ -195,7 +195,7 @@ func writeIORunning(r *web.Response, list []iometrics.Running) {
 	r.Str(`]`)
 }
 
-// exportIOMetrics responds with an export file in the format of docs/format/iometrics.md.
+// exportIOMetrics responds with an export file in the format of docs/internals/format/iometrics.md.
 func (h *handler) exportIOMetrics(r *web.Request) error {
 	now := h.now().UTC()
 	r.ContentType = "application/x-ndjson"

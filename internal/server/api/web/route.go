@@ -6,8 +6,9 @@ import (
 )
 
 // Route is one endpoint of the API: what it matches, the permission that it requires, its handler
-// and its description. The descriptions generate /openapi.json and parts of docs/http.md, and tests
-// check every request and response against them. Package openapi defines the notation of types.
+// and its description. The descriptions generate /openapi.json and parts of
+// docs/reference/http, and tests check every request and response against them. Package
+// openapi defines the notation of types.
 type Route struct {
 	Method     string
 	Path       string // in lower case, and matched case-insensitively; {db} matches one path segment

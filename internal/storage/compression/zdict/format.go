@@ -2,7 +2,7 @@ package zdict
 
 // A stored value has one of three formats: plain, compressed (with zstd, by an Encoder), or fast
 // (compressed with S2, by EncodeFast). All formats in this file are also documented in
-// docs/format/compression.md.
+// docs/internals/format/compression.md.
 //
 //	plain       off  bytes  field
 //	              0      1  kind, 0xC0

@@ -12,11 +12,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The offsets in docs/format/compression.md must match the constants in the code. want lists the
-// document's tables in order: a plain value, a compressed value, a fast value, a dictionary record,
-// a file of copies, and that file's body.
+// The offsets in docs/internals/format/compression.md must match the constants in the code. want
+// lists the document's tables in order: a plain value, a compressed value, a fast value, a
+// dictionary record, a file of copies, and that file's body.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	text, err := os.ReadFile("../../../../docs/format/compression.md")
+	text, err := os.ReadFile("../../../../docs/internals/format/compression.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + formatThousands(DictionaryBytesMax), "1 to " + formatThousands(RawBytesMax),
 	} {
 		if !strings.Contains(string(text), phrase) {
-			t.Errorf("docs/format/compression.md does not contain %q", phrase)
+			t.Errorf("docs/internals/format/compression.md does not contain %q", phrase)
 		}
 	}
 	if got, want := documentedExample(t, string(text)), exampleValue(t); !bytes.Equal(got, want) {

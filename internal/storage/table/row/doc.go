@@ -2,7 +2,7 @@
 // checksum, followed by the fields.
 //
 // Start at the table of offsets in format.go, then read Append and Decode in row.go.
-// docs/format/table.md describes the same format.
+// docs/internals/format/table.md describes the same format.
 //
 // The package has no I/O or state, and knows nothing about pages, tables or trees. A tool that
 // scans a corrupt file can therefore find rows with this package alone.

@@ -13,7 +13,7 @@ package row
 //	  …      …  the fields, concatenated
 //
 // The field lengths determine the length of the whole row, so a reader that finds the magic
-// anywhere can decode the row from there. docs/format/table.md describes the same layout.
+// anywhere can decode the row from there. docs/internals/format/table.md describes the same layout.
 const (
 	magic   = 0x57524b52 // "RKRW"
 	version = 1

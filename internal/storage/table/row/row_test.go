@@ -64,15 +64,15 @@ func TestDecode_RejectsTruncatedRow(t *testing.T) {
 	}
 }
 
-// The example in docs/format/table.md must match what Append writes.
+// The example in docs/internals/format/table.md must match what Append writes.
 func TestRow_MatchesDocumentedFormat(t *testing.T) {
-	document, err := os.ReadFile("../../../../docs/format/table.md")
+	document, err := os.ReadFile("../../../../docs/internals/format/table.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, example, ok := strings.Cut(string(document), "<!-- example -->\n```text\n")
 	if !ok {
-		t.Fatal("docs/format/table.md has no example")
+		t.Fatal("docs/internals/format/table.md has no example")
 	}
 	example, _, _ = strings.Cut(example, "```")
 	var want []byte
@@ -86,7 +86,7 @@ func TestRow_MatchesDocumentedFormat(t *testing.T) {
 	}
 	got := row.Append(nil, 2, []byte("users/1"), []byte("Users/1"), []byte{0, 0, 0, 0, 0, 0, 0, 9})
 	if diff := cmp.Diff(hex.Dump(got), hex.Dump(want)); diff != "" {
-		t.Errorf("the example in docs/format/table.md differs from the encoding (-code +document):\n%s", diff)
+		t.Errorf("the example in docs/internals/format/table.md differs from the encoding (-code +document):\n%s", diff)
 	}
 }
 

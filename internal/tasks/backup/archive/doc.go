@@ -19,7 +19,7 @@
 //
 // Start at Manifest (manifest.go), which describes one backup, and List (catalog.go), which returns
 // the contents of a target. The byte layouts are in format.go, and are documented in
-// docs/format/backup.md.
+// docs/internals/format/backup.md.
 //
 // A file is written once and never changed. The manifest is written last, and records the size and
 // SHA-256 of each file of its backup; without the manifest the backup does not exist. The files of

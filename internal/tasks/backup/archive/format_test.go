@@ -8,9 +8,9 @@ import (
 )
 
 // Each row has the offset of a field, the offset of its end, and the start of its description in
-// the tables of docs/format/backup.md.
+// the tables of docs/internals/format/backup.md.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	markdown := string(must(os.ReadFile("../../../../docs/format/backup.md")))
+	markdown := string(must(os.ReadFile("../../../../docs/internals/format/backup.md")))
 	for _, field := range []struct {
 		from, to int
 		name     string
@@ -34,7 +34,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		{recordLengthOff, recordHeaderBytes, "length"},
 	} {
 		if row := fmt.Sprintf("| %d | %d | %s", field.from, field.to-field.from, field.name); !strings.Contains(markdown, row) {
-			t.Errorf("docs/format/backup.md has no row %q", row)
+			t.Errorf("docs/internals/format/backup.md has no row %q", row)
 		}
 	}
 }

@@ -92,10 +92,11 @@ func cutID(element string) (id ID, rest string, ok bool) {
 	return ID(element[:idBytes]), element[idBytes:], true
 }
 
-// The fixed parts of names; docs/format/backup.md shows the whole layout. The suffixes that begin
-// with a period end the names of files, and of a backup's subfolders. The suffixes that begin with
-// a dash mark a folder as a chain of snapshots, a chain of logical backups, or a timeline (see
-// folderName). For the names that RavenDB's official clients recognize, see officialSuffix.
+// The fixed parts of names; docs/internals/format/backup.md shows the whole layout. The suffixes
+// that begin with a period end the names of files, and of a backup's subfolders. The suffixes that
+// begin with a dash mark a folder as a chain of snapshots, a chain of logical backups, or a
+// timeline (see folderName). For the names that RavenDB's official clients recognize, see
+// officialSuffix.
 const (
 	logicalManifestSuffix = ".manifest"
 	pagesSuffix           = ".pages"

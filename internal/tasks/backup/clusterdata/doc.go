@@ -3,10 +3,10 @@
 // documents of cluster-wide transactions that the database may not have applied yet.
 //
 // Start at Capture (capture.go) and Data.Apply (apply.go). The data is a set of entries, each with
-// a kind, a key and a JSON value (format.go, documented in docs/format/backup.md). A capture is a
-// file that holds this data as of one moment. It is either full, with all entries, or a delta, with
-// the entries that differ from the previous capture. record.go lists the properties of a database
-// record that are backed up.
+// a kind, a key and a JSON value (format.go, documented in docs/internals/format/backup.md). A
+// capture is a file that holds this data as of one moment. It is either full, with all entries, or
+// a delta, with the entries that differ from the previous capture. record.go lists the properties
+// of a database record that are backed up.
 //
 // A capture that is shipped with the continuous log (the journal records that a backup task uploads
 // as they are committed) also lists the individual changes of compare-exchange values and

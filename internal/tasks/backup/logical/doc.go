@@ -7,7 +7,7 @@
 // tombstones from being purged until the next backup includes them (hold.go). And if the database
 // changes so fast that it cannot keep the old pages for the export's read transaction, Write copies
 // the database's files to a temporary directory, and exports that scratch copy instead
-// (scratch.go). docs/adr/0087-logical-backups.md has the reasons.
+// (scratch.go). docs/internals/adr/0087-logical-backups.md has the reasons.
 //
 // The package does not deal with targets, encryption or manifests.
 package logical

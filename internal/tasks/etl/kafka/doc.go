@@ -3,8 +3,9 @@
 // messages as documents.
 //
 // Start at NewDestination (destination.go) or NewConsumer (consumer.go). settings.go parses
-// connection strings, which use librdkafka's option names. docs/adr/0100-message-brokers.md
-// explains why the consumer joins no consumer group, and why a fenced producer retries.
+// connection strings, which use librdkafka's option names.
+// docs/internals/adr/0100-message-brokers.md explains why the consumer joins no consumer group, and
+// why a fenced producer retries.
 //
 // The only goroutines belong to the client of the Kafka library (kgo.Client), and end with Close.
 package kafka

@@ -7,7 +7,7 @@
 //
 // Files are only ever added. The name of a file is derived from its content, so repeating an
 // identical batch adds nothing. A batch that is read again may differ, however, so rows can occur
-// twice. docs/etl-parquet.md explains how readers find the newest row of a document.
+// twice. docs/integrate/parquet.md explains how readers find the newest row of a document.
 //
 // Load uploads up to uploadsMax files concurrently, and waits for those goroutines before it
 // returns.

@@ -12,7 +12,7 @@
 // documents: a document that the script loads to a collection other than its source's is called
 // derived, and gets an ID derived from the source's. cleanup.go looks up what the destination
 // already has, so that the commands can delete what the source no longer has. nodes.go finds a node
-// to connect to. docs/adr/0097-etl-sources-and-scripts.md explains the design.
+// to connect to. docs/internals/adr/0097-etl-sources-and-scripts.md explains the design.
 //
 // While a batch with attachments is being sent, one goroutine writes the request body.
 package rookery

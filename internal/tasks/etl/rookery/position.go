@@ -17,7 +17,8 @@ import (
 
 // positionDocument is the document in which the destination stores the progress of a transform.
 // Term, Batch and Position are the Term, Number and Position of the last load.Checkpoint; Source
-// and Transform are only for human readers. The format is documented in docs/format/position.md.
+// and Transform are only for human readers. The format is documented in
+// docs/internals/format/position.md.
 type positionDocument struct {
 	Source    string
 	Transform string

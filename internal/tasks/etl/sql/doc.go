@@ -5,7 +5,7 @@
 // (load.go) runs them in one transaction. That transaction also stores the task's position in the
 // change feed, and fails if another node has since become the task's owner (position.go). The
 // packages postgres, mysql and sqlserver each provide a Dialect and a Session.
-// docs/adr/0099-etl-to-sql.md explains the design.
+// docs/internals/adr/0099-etl-to-sql.md explains the design.
 //
 // Only identifiers become part of a statement's text, and they are always quoted (name.go). Values
 // are sent as parameters or as COPY data.

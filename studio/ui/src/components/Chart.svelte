@@ -11,8 +11,8 @@
 
   const POWERS_OF_TWO = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-  // TIME_STEPS holds the possible distances between time labels, in seconds. The steps of uPlot jump
-  // from one minute to five, which leaves a narrow chart of five minutes with a single label.
+  // TIME_STEPS holds the possible distances between time labels, in seconds. The steps of uPlot
+  // jump from one minute to five, which leaves a narrow chart of five minutes with a single label.
   const TIME_STEPS = [
     ...[0.001, 0.01, 0.1, 0.5, 1, 2, 5, 10, 15, 20, 30],
     ...[1, 2, 5, 10, 15, 20, 30].map((minutes) => minutes * 60),
@@ -22,7 +22,8 @@
   ];
   const TIME_LABEL_WIDTH = 76; // in pixels
 
-  // valueAxisWidth returns a width in pixels that fits the longest label, at 7 pixels per character.
+  // valueAxisWidth returns a width in pixels that fits the longest label, at 7 pixels per
+  // character.
   const valueAxisWidth = (_: unknown, labels: string[] | null) => Math.max(56, ...(labels ?? []).map((label) => 20 + 7 * label.length));
 
   const DATE_LINE = "\n{YYYY}-{MM}-{DD}";

@@ -2,10 +2,10 @@
 
 import { link } from "./router.svelte";
 
-export const FIRST_PAGE = "studio.md"; // the page to show if no other one is requested
+export const FIRST_PAGE = "README.md"; // the page to show if no other one is requested
 
-// manualLink returns the Studio URL of a target such as "backup.md#retention", resolved relative to
-// the page named by `from`. It returns "" if the target is not a page of the manual.
+// manualLink returns the Studio URL of a target such as "operate/backup.md#retention", resolved
+// relative to the page named by `from`. It returns "" if the target is not a page of the manual.
 export function manualLink(target: string, from = ""): string {
   const base = new URL("manual/", document.baseURI);
   let path: string, anchor: string;

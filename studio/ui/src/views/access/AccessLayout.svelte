@@ -51,7 +51,7 @@
       <p class="soft">
         Your databases stay. The server creates the first administrator's certificate, <code>certificates/admin.pfx</code> in its data directory,
         and prints the command that adds another node. Import that file into your browser, and open the Studio with https.
-        The <a href={manualLink("security.md#secure-an-existing-server")}>manual</a> has the details.
+        The <a href={manualLink("operate/security.md#secure-an-existing-server")}>manual</a> has the details.
       </p>
     </section>
   {/if}

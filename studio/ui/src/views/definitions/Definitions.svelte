@@ -163,7 +163,7 @@
       <p class="soft intro">
         Indexes, tasks, subscriptions, backups and settings are small JSON files for version control, without secrets. Download them from
         one database, and compare them with another. Nothing changes until you apply them. <code>rookery definitions</code> does the same in
-        a <a href={manualLink("guides/environments.md")}>deployment</a>.
+        a <a href={manualLink("operate/environments.md")}>deployment</a>.
       </p>
     {/if}
   </div>

@@ -102,7 +102,7 @@
       bind:selected
       hidden={tab !== "script"}
       noun="transform"
-      help="etl-scripts.md"
+      help="integrate/etl.md#scripts"
       hint="Without a script, documents go as they are"
       markers={markers.forScript(transforms[selected])}
       {createNew}

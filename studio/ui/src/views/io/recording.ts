@@ -1,5 +1,6 @@
 // The disk operations of a database's storage environments, read from a live feed or a file.
-// docs/format/iometrics.md describes the file, and the events, which are the same in both.
+// docs/internals/format/iometrics.md describes the file, and the events, which are the same in
+// both.
 
 import { parseTimestamp } from "../../lib/format";
 

@@ -6,7 +6,8 @@
   import { FIRST_PAGE } from "../../lib/manual";
   import { link, currentRoute } from "../../lib/router.svelte";
   import Markdown from "./Markdown.svelte";
-  import { loadContents, groupPages, loadTokens, type Page } from "./pages";
+  import { findPage, groupPages, loadContents, loadTokens, type Page } from "./pages";
+  import SearchResults from "./SearchResults.svelte";
 
   let pages = $state.raw<Page[]>([]);
   // loadedPage is the parsed content that is displayed. It is still the previous page while the
@@ -18,8 +19,8 @@
   let body: HTMLElement;
 
   const path = $derived(currentRoute.query.page || FIRST_PAGE);
-  const page = $derived(pages.find((p) => p.path === path));
-  const groups = $derived(groupPages(pages, search));
+  const page = $derived(findPage(pages, path));
+  const groups = $derived(groupPages(pages));
 
   const load = () =>
     loadContents().then(
@@ -48,7 +49,7 @@
     if (at && heading) heading.scrollIntoView();
     else body?.scrollTo(0, 0);
   }
-  $effect(() => void (loadedPage?.path === path && scrollToAnchor()));
+  $effect(() => void (page && loadedPage?.path === page.path && scrollToAnchor()));
 
   // A link to the current URL triggers no navigation, so scroll to its anchor explicitly.
   const onLinkClick = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && scrollToAnchor();
@@ -69,23 +70,23 @@
       <input
         class="input"
         type="search"
-        placeholder="Search titles and headings"
-        aria-label="Search titles and headings"
+        placeholder="Search the manual"
+        aria-label="Search the manual"
         bind:value={search}
       />
-      {#each groups as group (group.title)}
-        <details open={group.open || search !== "" || group.pages.some((p) => p.path === path)}>
-          <summary>{group.title}</summary>
-          {#each group.pages as p (p.path)}
-            <a href={link("manual", { page: p.path })} aria-current={p.path === path ? "page" : undefined}>{p.title}</a>
-            {#each p.sections as { title, anchor } (anchor)}
-              <a class="section small" href={link("manual", { page: p.path, at: anchor })}>{title}</a>
-            {/each}
-          {/each}
-        </details>
+      {#if search.trim()}
+        <SearchResults {pages} query={search} />
       {:else}
-        {#if search}<p class="soft">No title or heading matches “{search}”.</p>{/if}
-      {/each}
+        <a class="index" href={link("manual")} aria-current={path === FIRST_PAGE ? "page" : undefined}>Contents</a>
+        {#each groups as group, i (group.title)}
+          <details open={i === 0 || group.title === page?.group}>
+            <summary>{group.title}</summary>
+            {#each group.pages as p (p.path)}
+              <a href={link("manual", { page: p.path })} aria-current={p === page ? "page" : undefined}>{p.title}</a>
+            {/each}
+          </details>
+        {/each}
+      {/if}
     </nav>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0" bind:this={body}>
@@ -124,12 +125,9 @@
   input {
     width: 100%;
   }
-  summary,
-  nav p {
+  summary {
     margin-top: 8px;
     padding: 3px 6px;
-  }
-  summary {
     font-weight: 600;
     cursor: pointer;
   }
@@ -140,9 +138,8 @@
     border-radius: 5px;
     color: inherit;
   }
-  nav a.section {
-    padding-left: 32px;
-    color: var(--soft);
+  nav a.index {
+    margin-top: 8px;
   }
   nav a:hover {
     background: var(--hover);

@@ -7,13 +7,17 @@ import { headingAnchors } from "../../lib/manual";
 export interface Page {
   path: string;
   title: string;
+  group: string; // the heading in the list of pages; empty for the index itself
   sections: { title: string; anchor: string }[]; // the headings after the title
 }
 
 export type Heading = Tokens.Heading & { anchor?: string };
 
+// FOLDER_GROUPS names the groups of the pages that the index does not list one by one.
+const FOLDER_GROUPS: Record<string, string> = { "internals/adr": "Design decisions", "internals/format": "File formats" };
+
 // The pages are static files of the Studio, not part of the API.
-async function fetchFile(name: string): Promise<string> {
+export async function fetchFile(name: string): Promise<string> {
   const response = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
   if (!response.ok) throw new Error(`The server returned status ${response.status} for ${name}.`);
   return response.text();
@@ -21,11 +25,12 @@ async function fetchFile(name: string): Promise<string> {
 
 // loadContents returns the table of contents: every page with its headings, but without its text.
 export async function loadContents(): Promise<Page[]> {
-  const list: { Path: string; Headings: string[] }[] = JSON.parse(await fetchFile("contents.json"));
-  return list.map(({ Path, Headings }) => {
+  const list: { Path: string; Group: string; Headings: string[] }[] = JSON.parse(await fetchFile("contents.json"));
+  return list.map(({ Path, Group, Headings }) => {
     const anchors = headingAnchors(Headings);
     const [first, ...sections] = Headings.map((text, i) => ({ title: text.replaceAll("`", ""), anchor: anchors[i]! }));
-    return { path: Path, title: first?.title ?? Path, sections };
+    const group = Group || (FOLDER_GROUPS[Path.slice(0, Path.lastIndexOf("/"))] ?? "");
+    return { path: Path, group, title: first?.title ?? Path, sections };
   });
 }
 
@@ -37,29 +42,43 @@ export async function loadTokens({ path }: Page): Promise<Token[]> {
   return tokens;
 }
 
-// GROUPS lists the groups of the page list. A page belongs to the group whose prefix matches its
-// path, and otherwise to "Reference". `open` means that the group is initially expanded.
-const GROUPS = [
-  { title: "Studio", prefix: "studio", open: true },
-  { title: "Guides", prefix: "guides/", open: true },
-  { title: "Reference", prefix: "", open: true },
-  { title: "File formats", prefix: "format/", open: false },
-  { title: "Design decisions", prefix: "adr/", open: false },
-];
+// groupPages returns the pages by group, in the order of the manual's index.
+export const groupPages = (pages: Page[]) =>
+  [...new Set(pages.map((p) => p.group))].filter(Boolean).map((title) => ({ title, pages: pages.filter((p) => p.group === title) }));
 
-// groupPages returns the pages that match search, by group. A page matches if all search words
-// occur in its title, or in its title and one heading together. In the second case, its sections
-// are the headings that match; otherwise it is returned without sections.
-export function groupPages(pages: Page[], search: string) {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const matchesSearch = (text: string) => words.every((word) => text.toLowerCase().includes(word));
-  const matching = pages
-    .map((p) => ({
-      ...p,
-      sections: words.length && !matchesSearch(p.title) ? p.sections.filter((s) => matchesSearch(`${p.title} ${s.title}`)) : [],
-    }))
-    .filter((p) => matchesSearch(p.title) || p.sections.length)
-    .sort((a, b) => a.title.localeCompare(b.title));
-  const groupTitle = (p: Page) => GROUPS.find((g) => g.prefix && p.path.startsWith(g.prefix))?.title ?? "Reference";
-  return GROUPS.map((g) => ({ ...g, pages: matching.filter((p) => groupTitle(p) === g.title) })).filter((g) => g.pages.length);
+// RENAMED maps the paths that pages had in earlier releases to their current paths.
+const RENAMED: Record<string, string> = {
+  "certificates.md": "operate/network.md",
+  "client.md": "develop/go-client.md",
+  "conflicts.md": "develop/isolation.md",
+  "connection-strings.md": "integrate/etl.md",
+  "definitions.md": "develop/index-definitions.md",
+  "etl-elasticsearch.md": "integrate/elasticsearch.md",
+  "etl-parquet.md": "integrate/parquet.md",
+  "etl-scripts.md": "integrate/etl.md",
+  "etl-sql.md": "integrate/sql.md",
+  "events.md": "operate/maintenance.md",
+  "firewall.md": "operate/network.md",
+  "guides/operations.md": "operate/course.md",
+  "http.md": "reference/http/README.md",
+  "node-client.md": "develop/subscriptions.md",
+  "observer.md": "operate/cluster.md",
+  "other-databases.md": "integrate/import.md",
+  "querying.md": "develop/queries.md",
+  "replication.md": "operate/cluster.md",
+  "rql.md": "develop/queries.md",
+  "studio-backups.md": "reference/studio.md",
+  "studio-cluster.md": "reference/studio.md",
+  "studio-documents.md": "reference/studio.md",
+  "studio-subscriptions.md": "reference/studio.md",
+  "studio-tasks.md": "reference/studio.md",
+  "subscriptions-cli.md": "develop/subscriptions.md",
+  "tables.md": "integrate/import.md"
+};
+
+// findPage returns the page with the given path. So that bookmarks keep working, it also finds a
+// page that has been renamed, or has moved into a folder.
+export function findPage(pages: Page[], path: string): Page | undefined {
+  const withoutFolder = (p: Page) => p.path.slice(p.path.indexOf("/") + 1);
+  return pages.find((p) => p.path === (RENAMED[path] ?? path)) ?? pages.find((p) => withoutFolder(p) === path.replace(/^guides\//, ""));
 }

@@ -86,7 +86,7 @@ put("orders/" + this.Id, {
       bind:selected
       hidden={tab !== "script"}
       noun="script"
-      help="brokers.md"
+      help="integrate/brokers.md"
       markers={markers.forScript(scripts[selected])}
       createNew={newScript}
       run={() => dryRun?.run()}

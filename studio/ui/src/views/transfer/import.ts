@@ -32,8 +32,8 @@ export interface DryRun extends TransferReport {
 }
 
 // defaultOptions returns the initial options of an import. They are named like the query parameters
-// of the route smuggler/import, which docs/http.md describes, except for newIDs and columns (see
-// toImportQuery). The server chooses a value for an empty option.
+// of the route smuggler/import, which docs/reference/http/README.md describes, except for newIDs
+// and columns (see toImportQuery). The server chooses a value for an empty option.
 export const defaultOptions = () => ({
   collection: "",
   id: "",
