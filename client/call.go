@@ -41,7 +41,7 @@ type call struct {
 	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does
 	node        string      // URL of the only node that can serve the call; empty for any node
 	header      http.Header // additional request headers
-	rql string // the text of a query, for Config.Trace
+	rql         string      // the text of a query, for Config.Trace
 }
 
 // canFailOver reports whether c may be sent to another node even though the first node may have

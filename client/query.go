@@ -15,11 +15,11 @@ import (
 type QueryOption interface{ applyQuery(*querySettings) }
 
 type querySettings struct {
-	body      queryBody
-	untracked bool
+	body        queryBody
+	untracked   bool
 	failIfStale bool
-	stats     *QueryStats
-	warnings  *[]string
+	stats       *QueryStats
+	warnings    *[]string
 }
 
 // queryBody is the request body of POST /queries.

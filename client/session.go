@@ -43,7 +43,7 @@ type entity struct {
 	changeVector string // empty if the document was never saved
 	isNew        bool   // the document was never saved
 	deleted      bool
-	conventions *Conventions
+	conventions  *Conventions
 	expected     *string // if not nil, overrides the change vector that a save expects
 
 	original         []byte // JSON as loaded or last saved, without @metadata; nil if isNew

@@ -175,8 +175,8 @@ func TestSnapshotSession_CanSaveAfterExpiry(t *testing.T) {
 }
 
 // Concurrent withdrawals lose no updates, and an invariant over two accounts holds even though each
-// transaction writes only one of them. The workers try to withdraw 10 forty times from a total of
-// 200, so exactly twenty withdrawals must take place.
+// transaction writes only one of them. The workers try to make 40 withdrawals of 10 each from a
+// total of 200, so exactly twenty withdrawals must take place.
 func TestTransact_PreventsWriteSkew(t *testing.T) {
 	type account struct{ Balance int }
 	store := rookerytest.New(t)

@@ -1,11 +1,11 @@
 package studio
 
 import (
-	"path"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"regexp"
 	"strings"
 	"testing"

@@ -65,7 +65,7 @@ func (k engineKind) subject() string {
 // open creates a new environment in dir.
 func (k engineKind) open(dir string) (workload.Engine, error) {
 	opts := storageOptions(dir)
-	opts.NoMapping = k.unmapped
+	opts.NoMmap = k.unmapped
 	if k.encrypted {
 		var key [secret.KeyBytes]byte // an all-zero key, since the data is not secret
 		sealed, err := secret.Seal(&key, cryptorand.Reader, secret.Options{})

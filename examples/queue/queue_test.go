@@ -192,8 +192,8 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 }
 
 // The first worker receives a payment and disconnects without booking it, but the test keeps its
-// batch. A second worker books the payment. The test then books the kept batch too, as a worker
-// would that resumes after a long pause.
+// batch. A second worker books the payment. The test then books the kept batch too, like a worker
+// that resumes after a long pause.
 func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()

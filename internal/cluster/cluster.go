@@ -298,18 +298,18 @@ func (c *Cluster) publish(s *state.State, term uint64) {
 }
 
 // WaitIndex blocks until this node has applied the log up to index. Errors: the error of ctx,
-// *ClosedError, *FailedError, *MovedError.
+// *ClosedError, *FailedError, *LogReplacedError.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 	return c.waitIndexInEpoch(ctx, c.published.Load().epoch, index)
 }
 
-// waitIndexInEpoch is WaitIndex for an index of the given log epoch. It returns a *MovedError once
-// that epoch has ended.
+// waitIndexInEpoch is WaitIndex for an index of the given log epoch. It returns a *LogReplacedError
+// once that epoch has ended.
 func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64) error {
 	for {
 		current := c.published.Load()
 		if current.epoch != epoch {
-			return &MovedError{}
+			return &LogReplacedError{}
 		}
 		if current.state.Index >= index {
 			return nil

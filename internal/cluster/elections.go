@@ -125,12 +125,13 @@ func (c *Cluster) onLeadershipChange(status raft.Status) {
 	c.resetStallTimerLocked()
 }
 
-// onTick is called by the Raft loop on each tick. It resets the stall timer, because the tick shows
-// that the loop is running. If the loop had stalled, and this node is still the leader
-// stallRecoveryTicks later, onTick publishes its leadership again.
+// tickAndCheckDisk is called by the Raft loop on each tick. It resets the stall timer, because the
+// tick shows that the loop is running. If the loop had stalled, and this node is still the leader
+// stallRecoveryTicks later, tickAndCheckDisk publishes its leadership again.
 //
-// The result concerns the disk and not the loop: onTick returns what Options.DiskStalled reports.
-func (c *Cluster) onTick() (diskStalled bool) {
+// The result concerns the disk and not the loop: tickAndCheckDisk returns what Options.DiskStalled
+// reports.
+func (c *Cluster) tickAndCheckDisk() (diskStalled bool) {
 	t := &c.elections
 	t.mu.Lock()
 	if t.stalledTicksLeft > 0 {

@@ -24,13 +24,13 @@ func (e *FailedError) Unwrap() error { return e.Cause }
 
 func (e *FailedError) Error() string { return fmt.Sprintf("the cluster's log has failed: %v", e.Cause) }
 
-// MovedError reports that this node has joined another cluster or left its own, so earlier log
-// indexes no longer apply.
-type MovedError struct{}
+// LogReplacedError reports that this node has joined another cluster or left its own, so earlier
+// log indexes no longer apply.
+type LogReplacedError struct{}
 
-func (e *MovedError) Kind() fault.Kind { return fault.Unavailable }
+func (e *LogReplacedError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *MovedError) Error() string { return "this node has joined another cluster: try again" }
+func (e *LogReplacedError) Error() string { return "this node has joined another cluster: try again" }
 
 // UncertainError reports a command that may or may not take effect. Every other error from Propose
 // means that the command had no effect and never will.

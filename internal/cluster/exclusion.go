@@ -252,8 +252,8 @@ func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error
 
 // WriteGuard returns a function for a database that is being opened now. The function returns an
 // error if the database must reject writes, and nil otherwise. Besides the errors of Excluded, it
-// returns a *MovedError once the node has left or rejoined the cluster: the database is then about
-// to be closed, and its files are not used again.
+// returns a *LogReplacedError once the node has left or rejoined the cluster: the database is then
+// about to be closed, and its files are not used again.
 func (c *Cluster) WriteGuard() func() error {
 	raftID := c.RaftID()
 	return func() error {
@@ -261,7 +261,7 @@ func (c *Cluster) WriteGuard() func() error {
 			return err
 		}
 		if c.RaftID() != raftID {
-			return &MovedError{}
+			return &LogReplacedError{}
 		}
 		return nil
 	}

@@ -74,7 +74,7 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 				sleepVirtual(time.Second)
 				wantNotExcluded(t, tc.nodes...)
 				if got, want := isMoved(guard()), remedy == "rejoin"; got != want {
-					t.Errorf("write guard from before the exclusion = %v, want a *MovedError only after a rejoin", guard())
+					t.Errorf("write guard from before the exclusion = %v, want a *LogReplacedError only after a rejoin", guard())
 				}
 			})
 		})

@@ -100,7 +100,7 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	defer cancel()
 	return c.runOnLoopErr(ctx, func() error {
 		if c.machine.state.ClusterID != from.ClusterID {
-			return &MovedError{}
+			return &LogReplacedError{}
 		}
 		seen := maps.Clone(*c.incarnations.seen.Load())
 		seen[from.RaftID] = current

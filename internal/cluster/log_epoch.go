@@ -47,6 +47,8 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 		defer close(previous.changed)
 	}
 	c.published.Store(current)
+	// An incarnation identifies one start of a node. The last one seen of each peer reveals a peer
+	// that was restarted from an older copy of its files.
 	seen, err := c.store.Incarnations()
 	if err != nil {
 		return err
@@ -71,7 +73,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
-		OnStatusChange: c.onLeadershipChange, DiskStalled: c.onTick,
+		OnStatusChange: c.onLeadershipChange, DiskStalled: c.tickAndCheckDisk,
 	})
 	return err
 }
@@ -122,7 +124,7 @@ func (c *Cluster) replaceLog(b raftstore.Batch) error {
 	}
 	// The outcome of pending proposals is uncertain, because the cluster that this node is leaving
 	// may still commit them.
-	c.machine.failAll(&UncertainError{Cause: &MovedError{}})
+	c.machine.failAll(&UncertainError{Cause: &LogReplacedError{}})
 	c.endEpoch()
 	return nil
 }
@@ -174,14 +176,14 @@ func (c *Cluster) IsAlone() bool {
 // Barrier blocks until this node has applied every entry that was committed anywhere before the
 // call, which makes a following read linearizable. Errors: the error of ctx, joined with a
 // *raft.NoLeaderError if no majority responded before the deadline; *ClosedError, *FailedError,
-// *MovedError, *NoMajorityError.
+// *LogReplacedError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.IsAlone() {
 		return nil // a single node publishes each command before it acknowledges it
 	}
 	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
-	return explainEarlyCancel(ctx, c.awaitReadIndex(ctx))
+	return wrapNoMajority(ctx, c.awaitReadIndex(ctx))
 }
 
 // awaitReadIndex obtains the commit index from the leader with a ReadIndex request, and waits until
@@ -209,7 +211,7 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	return &MovedError{} // the log was replaced, so the request will never complete
+	return &LogReplacedError{} // the log was replaced, so the request will never complete
 }
 
 // HasPreJoinDatabases reports whether the databases in the data directory date from before this

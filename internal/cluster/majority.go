@@ -50,12 +50,12 @@ func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, sto
 	return child, func() { timer.Stop(); cancel(nil) }
 }
 
-// explainEarlyCancel turns err, the error of a proposal or read, into a *NoMajorityError if
+// wrapNoMajority turns err, the error of a proposal or read, into a *NoMajorityError if
 // withMajorityCheck has canceled ctx. Otherwise it returns err.
 //
 // The Cause of the result shows the caller whether the request may still take effect: it is an
 // *UncertainError if err was one, and a *raft.NoLeaderError if the request had no effect.
-func explainEarlyCancel(ctx context.Context, err error) error {
+func wrapNoMajority(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}

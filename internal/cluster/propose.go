@@ -45,7 +45,7 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 		return Result{}, err
 	}
 	result, err := c.proposeWithRetry(ctx, p)
-	return result, explainEarlyCancel(ctx, err)
+	return result, wrapNoMajority(ctx, err)
 }
 
 // proposeWithRetry calls proposeOnce until it succeeds, ctx ends, or a retry would be unsafe.

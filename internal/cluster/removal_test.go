@@ -34,10 +34,10 @@ func TestRemoval_FailsPendingRequests(t *testing.T) {
 		tc.network.Heal(removed.address)
 		// the leader's response may already have been in flight
 		if err := <-barrierErr; err != nil && !isMoved(err) {
-			t.Errorf("Barrier = %v, want nil or a *MovedError", err)
+			t.Errorf("Barrier = %v, want nil or a *LogReplacedError", err)
 		}
 		if err := <-proposeErr; !isMoved(err) {
-			t.Errorf("Propose = %v, want a *MovedError", err)
+			t.Errorf("Propose = %v, want a *LogReplacedError", err)
 		}
 		time.Sleep(tick) //nolint:forbidigo // virtual time
 		current := removed.State()
@@ -48,7 +48,7 @@ func TestRemoval_FailsPendingRequests(t *testing.T) {
 }
 
 func isMoved(err error) bool {
-	_, ok := errors.AsType[*cluster.MovedError](err)
+	_, ok := errors.AsType[*cluster.LogReplacedError](err)
 	return ok
 }
 

@@ -63,17 +63,17 @@ type StorageOptions struct {
 	CompressAboveBytes int           // journal records larger than this are compressed
 	SyncEvery          time.Duration // the longest time between a flush and the following sync
 	SlowIOAfter        time.Duration // a write or sync that takes longer is reported as slow
-	NoMapping          bool          // read pages into memory instead of mapping the data file
+	NoMmap             bool          // read pages into memory instead of mapping the data file
 	FlushAboveBytes    int64         // the size of changed pages that triggers a flush
-	// MaxUnflushedBytes limits the memory for the versions of changed pages, in total. A compaction
-	// derives the size of its transactions from it.
-	MaxUnflushedBytes    int64
-	PoolBytesMax         int64 // limits the released page buffers kept for later transactions
-	TxPageBytesMax       int64 // limits the pages that one transaction holds if the file is not mapped
-	PulseBytes           int64 // how much a long scan reads before it moves to the newest state
-	HeldBackBytesMax     int64 // limits the journals that one reader may retain on disk; default 512 MiB
-	HeldLogBytesMax      int64 // limits the journals retained for a continuous backup; default 10 GiB
-	IgnoreInvalidJournal bool  // open despite a corrupt journal, losing everything after the corruption
+	// MaxUnflushedBytes limits the total memory of page versions that are unflushed or retained for
+	// readers. A compaction derives the size of its transactions from it.
+	MaxUnflushedBytes     int64
+	PoolBytesMax          int64 // limits the released page buffers kept for later transactions
+	TxPageBytesMax        int64 // limits the pages that one transaction holds if the file is not mapped
+	RenewSnapshotBytes    int64 // how much a long scan reads before it moves to the newest state
+	ReaderJournalBytesMax int64 // limits the journals that one reader may retain on disk; default 512 MiB
+	BackupJournalBytesMax int64 // limits the journals retained for a continuous backup; default 10 GiB
+	IgnoreInvalidJournal  bool  // open despite a corrupt journal, losing everything after the corruption
 
 	// Settings for tests. Small values make a short run exercise journal rotation, flushes and
 	// syncs.
@@ -89,7 +89,7 @@ func (o *Options) storageOptions() storage.Options {
 		CompressAboveBytes:    o.Storage.CompressAboveBytes,
 		SyncEvery:             o.Storage.SyncEvery,
 		SlowIOAfter:           o.Storage.SlowIOAfter,
-		NoMapping:             o.Storage.NoMapping,
+		NoMmap:                o.Storage.NoMmap,
 		IgnoreInvalidJournal:  o.Storage.IgnoreInvalidJournal,
 		JournalBytesMin:       o.Storage.JournalBytesMin,
 		JournalBytesMax:       o.Storage.JournalBytesMax,
@@ -97,8 +97,8 @@ func (o *Options) storageOptions() storage.Options {
 		MaxUnflushedBytes:     o.Storage.MaxUnflushedBytes,
 		PoolBytesMax:          o.Storage.PoolBytesMax,
 		TxPageBytesMax:        o.Storage.TxPageBytesMax,
-		PulseBytes:            o.Storage.PulseBytes,
-		HeldLogBytesMax:       o.Storage.HeldLogBytesMax,
+		RenewSnapshotBytes:    o.Storage.RenewSnapshotBytes,
+		BackupJournalBytesMax: o.Storage.BackupJournalBytesMax,
 		ManualFlush:           o.Storage.ManualFlush,
 		DeleteReserveBytesMax: reservedBytesMax,
 	}
@@ -174,7 +174,7 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	o.Storage.HeldBackBytesMax = cmp.Or(o.Storage.HeldBackBytesMax, heldBackBytesMax)
+	o.Storage.ReaderJournalBytesMax = cmp.Or(o.Storage.ReaderJournalBytesMax, heldBackBytesMax)
 	env, err := storage.Open(envOptions)
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)
@@ -254,7 +254,7 @@ type Stats struct {
 	Series       seriesstore.Stats
 	Attachments  attachment.Stats
 	Storage      storage.Stats
-	Counters     int64 // rows that hold counters, not single counters; a document with few counters has one row
+	Counters     int64 // the number of counter groups (rows), not of individual counters; a document with few counters has one row
 	WritesQueued int   // commands waiting in the write queue
 }
 

@@ -88,7 +88,7 @@ func (h *SnapshotHold) Err() error {
 		return fault.Errorf(fault.Unavailable,
 			"the response was ended: while the client read it, its snapshot held back %d bytes of journals, and "+
 				"the limit is %d bytes, or less on a full disk (Storage.MaxHeldBackInMb)",
-			retained, h.db.options.Storage.HeldBackBytesMax)
+			retained, h.db.options.Storage.ReaderJournalBytesMax)
 	}
 	return nil
 }
@@ -140,9 +140,9 @@ func (db *DB) Holders() []SnapshotHolder {
 // disk is nearly full.
 func (db *DB) retainedBytesMax() int64 {
 	if db.env.JournalSpaceLow() {
-		return db.options.Storage.HeldBackBytesMax / lowSpaceHeldBackDivisor
+		return db.options.Storage.ReaderJournalBytesMax / lowSpaceHeldBackDivisor
 	}
-	return db.options.Storage.HeldBackBytesMax
+	return db.options.Storage.ReaderJournalBytesMax
 }
 
 // abortHolders aborts the readers that retain too many journals.

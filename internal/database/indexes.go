@@ -22,7 +22,7 @@ func (o *Options) indexOptions(db *DB) index.Options {
 		BatchBytesMax: o.BatchBytesMax,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,
-			SlowIOAfter: o.Storage.SlowIOAfter, NoMapping: o.Storage.NoMapping,
+			SlowIOAfter: o.Storage.SlowIOAfter, NoMmap: o.Storage.NoMmap,
 			MaxUnflushedBytes: o.Storage.MaxUnflushedBytes, ManualFlush: o.Storage.ManualFlush,
 		},
 	}

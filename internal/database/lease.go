@@ -180,9 +180,9 @@ func (db *DB) ExpireSnapshots() {
 	})
 }
 
-// MemoryIsTight reports whether old snapshots take up much of the memory for page versions (see
-// ExpireSnapshots). Slow readers should then release their snapshots.
-func (db *DB) MemoryIsTight() bool { return db.env.UnderMemoryPressure() }
+// UnderMemoryPressure reports whether old snapshots take up much of the memory for page versions
+// (see ExpireSnapshots). Slow readers should then release their snapshots.
+func (db *DB) UnderMemoryPressure() bool { return db.env.UnderMemoryPressure() }
 
 // close ends all leases and rejects new ones, so that the environment can be closed.
 func (ls *leases) close() {

@@ -49,8 +49,8 @@ const (
 	lowSpaceUnflushedBytes = 64 << 20
 	lowSpaceJournalBytes   = 1 << 20
 
-	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax. That is roughly the disk
-	// space that journals take anyway under a heavy write load. On a full disk, the limit is
+	// heldBackBytesMax is the default of StorageOptions.ReaderJournalBytesMax. That is roughly the
+	// disk space that journals take anyway under a heavy write load. On a full disk, the limit is
 	// divided by lowSpaceHeldBackDivisor.
 	heldBackBytesMax        = 512 << 20
 	lowSpaceHeldBackDivisor = 16

@@ -88,7 +88,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // which keeps them in commit order, and reading from the store which collections the batch touched
 // and whether it left attachment contents for the cleaner.
 func (db *DB) commitBatch() {
-	start, throttlesBefore := db.batchLog.now(), db.env.Throttles()
+	start, throttlesBefore := db.batchLog.now(), db.env.ThrottleCount()
 	db.ExpireSnapshots()
 	batch := db.takeBatch()
 	commit, err := batch.run()
@@ -117,7 +117,7 @@ func (db *DB) commitBatch() {
 	batch.setOutcomes(err)
 	batch.addToRecording()
 	db.queue.finishWrite()
-	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttlesBefore)
+	db.recordStall(db.batchLog.add(start, batch.commands), db.env.ThrottleCount() != throttlesBefore)
 	db.outbox.publish(&db.changes, seq)
 	batch.wakeCallers()
 	batch.endCompressionSessions()

@@ -74,7 +74,7 @@ func (in *includePlan) requireDocument(usesRowDocument bool, at rql.Pos, what st
 	if usesRowDocument && in.groupErr == nil {
 		in.groupErr = &InvalidError{
 			Pos: at, What: what + " cannot be included: the results are groups, not documents",
-			Instead: "name a field that refers to a document: counters(Company, 'likes')",
+			Hint: "name a field that refers to a document: counters(Company, 'likes')",
 		}
 	}
 }

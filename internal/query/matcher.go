@@ -97,7 +97,7 @@ func (pl *planner) planOrderingKey(text string) (*field, error) {
 	if f.loadNumber > 0 || len(f.steps) == 0 {
 		err := &InvalidError{
 			Pos: path.Pos, What: "the ordering key must be a field of the document itself",
-			Instead: "write a path such as Customer or ShipTo.City",
+			Hint: "write a path such as Customer or ShipTo.City",
 		}
 		return nil, fmt.Errorf("option OrderBy: %w", rql.WithExcerpt(err, text))
 	}

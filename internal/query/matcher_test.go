@@ -49,7 +49,7 @@ func (b *batchOutput) add(t testing.TB, id string, item []byte, m query.Match) {
 	t.Helper()
 	text, ok := strings.CutPrefix(string(item), "before")
 	if !ok || m.OK != (text != "") {
-		t.Fatalf("%s: got match %+v with output %s, want the prefix kept and an item exactly if Match.OK", id, m, item)
+		t.Fatalf("%s: got match %+v with output %s, want the prefix kept and an item if and only if Match.OK", id, m, item)
 	}
 	if !m.OK {
 		return

@@ -139,7 +139,7 @@ func checkCalledFunctions(engine *script.Engine, called []rql.Script) error {
 		if string(result.Returned) != `"function"` {
 			return &InvalidError{
 				Pos: name.Pos, What: "unknown function '" + name.Text + "'",
-				Instead: "declare it before from: declare function " + name.Text + "(doc) { … }",
+				Hint: "declare it before from: declare function " + name.Text + "(doc) { … }",
 			}
 		}
 	}

@@ -269,7 +269,7 @@ func (r *Result) loadStopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 	if !ok {
 		return nil, &InvalidError{
 			Pos: m.pos, What: fmt.Sprintf("the stop words document %q does not exist", m.stopWordsID),
-			Instead: `create it, {"StopWords": ["a", "the"]}, or remove StopWordsDocumentId`,
+			Hint: `create it, {"StopWords": ["a", "the"]}, or remove StopWordsDocumentId`,
 		}
 	}
 	words := map[string]bool{}

@@ -1,8 +1,8 @@
 package query
 
 import (
-	"strconv"
 	"math"
+	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/rql"

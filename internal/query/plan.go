@@ -23,7 +23,7 @@ type Plan struct {
 	loads                []loadItem
 	filter               *filter
 	selection            *selection             // nil if rows are returned unchanged
-	totals []total // the aggregates of a query without group by
+	totals               []total                // the aggregates of a query without group by
 	series               map[string]*seriesPlan // declared time series that scripts may call
 	readsCompareExchange bool                   // the query reads compare-exchange values
 	volatile             bool                   // the result depends on the time or on random numbers
@@ -125,7 +125,7 @@ func (pl *planner) fail(err error) {
 
 // reject records an *InvalidError that describes the problem and what to write instead.
 func (pl *planner) reject(at rql.Pos, what, instead string) {
-	pl.fail(&InvalidError{Pos: at, What: what, Instead: instead})
+	pl.fail(&InvalidError{Pos: at, What: what, Hint: instead})
 }
 
 // rejectUnsupported rejects clauses that a query cannot have at all.

@@ -39,7 +39,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		if info != nil && info.Options.Indexing == entry.No {
 			return nil, &InvalidError{
 				Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name),
-				Instead: "it can be selected, but not searched or ordered by: its Indexing is No",
+				Hint: "it can be selected, but not searched or ordered by: its Indexing is No",
 			}
 		}
 		if info != nil || slices.Contains(x.Fields, f.name) {
@@ -57,7 +57,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		if suggestion != "" {
 			instead = "did you mean " + suggestion + "? Available fields: " + strings.Join(x.Fields, ", ")
 		}
-		return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Instead: instead}
+		return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Hint: instead}
 	}
 	return hints, nil
 }

@@ -59,7 +59,7 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 	} else if s.namedIndex && f != nil && !f.Options.Suggestions {
 		return dst, &InvalidError{
 			Pos: s.pos, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName),
-			Instead: "set Suggestions for it in the definition",
+			Hint: "set Suggestions for it in the definition",
 		}
 	}
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), s.name)

@@ -20,7 +20,7 @@ type Update struct {
 // *InvalidError if the clause is missing.
 func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 	if q.Update == nil {
-		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Instead: "add update { … } at the end"}
+		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Hint: "add update { … } at the end"}
 	}
 	findQuery := *q
 	findQuery.Update, findQuery.Load, findQuery.Declarations = nil, nil, nil

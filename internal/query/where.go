@@ -183,7 +183,7 @@ func (t *translator) translateMatch(c *rql.Match) inverted.Query {
 func (pl *planner) matchText(c *rql.Match) string {
 	text := pl.evalValue(c.Text)
 	if pl.err == nil && text.Kind() != jsondoc.String {
-		pl.fail(condition.NotStringError(c.Text, c.Func.String()))
+		pl.fail(condition.NewNotStringError(c.Text, c.Func.String()))
 	}
 	return text.Str()
 }

@@ -70,7 +70,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	if policy, err := docstore.ParseConflictPolicy(record.Field("RevisionsForConflicts")); err != nil {
 		s.log.Error("failed to apply the revisions configuration for conflicts", "db", record.Name, "err", err)
 	} else {
-		store.SetConflictPolicy(policy)
+		store.SetConflictRevisionPolicy(policy)
 	}
 	if c, err := resolution.Parse(record.Field("ConflictSolverConfig")); err != nil {
 		s.log.Error("failed to apply the configuration of conflict resolution", "db", record.Name, "err", err)

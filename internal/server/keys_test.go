@@ -186,7 +186,7 @@ func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 	s = mustOpen(t, testOptions(disk, append(allowEncryption, wrong)...))
 	_, err := s.Database(t.Context(), "Secret")
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
-	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Unavailable)
 	wantMarkedDocument(t, mustDatabase(t, s, "plain"), "a")
 	// new databases can be created under the current master key
 	writeMarkedDocument(t, mustCreateEncrypted(t, s, "other"), "a")
@@ -198,7 +198,7 @@ func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 	s = mustOpen(t, testOptions(disk, append(allowEncryption, right)...))
 	wantMarkedDocument(t, mustDatabase(t, s, "Secret"), "a")
 	_, err = s.Database(t.Context(), "other")
-	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Unavailable)
 }
 
 // Database files whose key is missing are not overwritten by a new database.

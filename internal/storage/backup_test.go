@@ -45,7 +45,7 @@ type exportedPages struct {
 // pageModes lists the ways of storing and reading pages.
 var pageModes = map[string]func(*storage.Options){
 	"plain":      func(*storage.Options) {},
-	"no mapping": func(o *storage.Options) { o.NoMapping = true },
+	"no mapping": func(o *storage.Options) { o.NoMmap = true },
 	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.Preferred(), 1) },
 }
 

@@ -199,7 +199,7 @@ func BenchmarkGet_InOneTransaction(b *testing.B) {
 		opts storage.Options
 	}{
 		{"mapped", storage.Options{}},
-		{"unmapped", storage.Options{NoMapping: true}},
+		{"unmapped", storage.Options{NoMmap: true}},
 		{"encrypted", storage.Options{Encryption: storagetest.Encryption(crypt.AESGCM, 1)}},
 	} {
 		b.Run(kind.name, func(b *testing.B) {

@@ -353,7 +353,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	fillFragmented(t, disk, 20_000, 1)
 	want := diskDigest(t, disk)
 	opts := storagetest.Options(disk)
-	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, 512<<10, 64<<10
+	opts.NoMmap, opts.TxPageBytesMax, opts.TxCacheBytes = true, 512<<10, 64<<10
 	_, err := compact(opts, treeParts())
 	must(t, err)
 	if diskDigest(t, disk) != want {

@@ -143,7 +143,7 @@ func (h *pageHeader) status() string {
 	case h.verifyErr == nil:
 		return "valid"
 	case errors.As(h.verifyErr, &checksumErr) && checksumErr.Reason == page.BadChecksum:
-		return fmt.Sprintf("does not match: the page has %016x", checksumErr.Got)
+		return fmt.Sprintf("does not match the computed checksum %016x", checksumErr.Got)
 	case errors.As(h.verifyErr, &tamperErr) && tamperErr.Reason == crypt.BadTag:
 		return "does not match the page"
 	}

@@ -101,7 +101,7 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 		opts.Encryption = nil
 		return opts
 	}
-	checkDump(plain, "checksum     ", "does not match: the page has ")
+	checkDump(plain, "checksum     ", "does not match the computed checksum ")
 	for _, algorithm := range algorithms {
 		checkDump(func(disk *memfs.FS) storage.Options { return encryptedOptions(disk, algorithm) }, "nonce        ", "does not match the page")
 	}

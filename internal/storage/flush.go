@@ -187,9 +187,9 @@ func (e *Env) sync() error {
 	return nil
 }
 
-// Throttles returns the number of times that a write transaction had to flush before it could
+// ThrottleCount returns the number of times that a write transaction had to flush before it could
 // begin.
-func (e *Env) Throttles() uint64 { return e.counts.throttles.Load() }
+func (e *Env) ThrottleCount() uint64 { return e.counts.throttles.Load() }
 
 // throttleWrite applies backpressure before a write transaction begins. If page versions exceed
 // their memory limit, it flushes them, and returns an error if that does not help. It also calls

@@ -17,7 +17,7 @@ import (
 func newUnmappedEnv(t *testing.T, count int, pinnedMax, cachedMax int64) *storage.Env {
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
-	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, pinnedMax, cachedMax
+	opts.NoMmap, opts.TxPageBytesMax, opts.TxCacheBytes = true, pinnedMax, cachedMax
 	env := storagetest.OpenWith(t, opts)
 	for from := 0; from < count; from += 1000 {
 		err := env.Update(func(tx *storage.WriteTx) error {

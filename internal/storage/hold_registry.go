@@ -228,10 +228,10 @@ func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
 	return h.log.BytesBetween(journal.Position{Journal: hold.position.Journal}, journal.Position{Journal: h.firstNeeded})
 }
 
-// enforceLimitLocked revokes holds that retain more than Options.HeldLogBytesMax or too large a
-// share of the available disk space.
+// enforceLimitLocked revokes holds that retain more than Options.BackupJournalBytesMax or too large
+// a share of the available disk space.
 func (h *holdRegistry) enforceLimitLocked() {
-	limit := h.env.opts.HeldLogBytesMax
+	limit := h.env.opts.BackupJournalBytesMax
 	free, known := vfs.FreeBytes(h.rawFS, h.env.opts.Dir)
 	ended := h.endLocked("the retained log exceeded its limit", func(hold *LogHold) bool {
 		retained := h.retainedBytesLocked(hold)

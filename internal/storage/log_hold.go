@@ -9,8 +9,8 @@ import (
 )
 
 // A LogHold retains the log after a given point for a reader that trails the writer, like a
-// PostgreSQL replication slot. The hold is revoked if it exceeds Options.HeldLogBytesMax or if the
-// disk fills up, so a backup never causes a database to refuse writes. A LogHold is safe for
+// PostgreSQL replication slot. The hold is revoked if it exceeds Options.BackupJournalBytesMax or
+// if the disk fills up, so a backup never causes a database to refuse writes. A LogHold is safe for
 // concurrent use.
 type LogHold struct {
 	holds *holdRegistry

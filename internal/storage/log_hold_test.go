@@ -78,7 +78,7 @@ func TestLogHold_AdvanceOrReleaseRetiresJournals(t *testing.T) {
 }
 
 func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
-	b := newBackupFixture(t, 2, memfs.New(), func(o *storage.Options) { o.HeldLogBytesMax = 64 << 10 })
+	b := newBackupFixture(t, 2, memfs.New(), func(o *storage.Options) { o.BackupJournalBytesMax = 64 << 10 })
 	hold := b.holdLog("a")
 	x, err := b.env.Export()
 	must(t, err)
@@ -272,7 +272,7 @@ func exportAll(env *storage.Env, firstPage storage.PageNo) (count int, err error
 	return count, err
 }
 
-// The test corrupts one page at a time. An export must report the corruption exactly if
+// The test corrupts one page at a time. An export must report the corruption if and only if
 // storage.Check finds it, that is, if the page is in use. The error may name an earlier page, where
 // the corrupt page's overflow run starts. Pages 0 and 1 are reserved and never exported.
 func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {

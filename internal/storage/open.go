@@ -118,7 +118,7 @@ func (e *Env) openFiles() (err error) {
 	if err != nil {
 		return err
 	}
-	if e.data, err = openDataFile(file, h.nextPage, !e.opts.NoMapping); err != nil {
+	if e.data, err = openDataFile(file, h.nextPage, !e.opts.NoMmap); err != nil {
 		return errors.Join(err, file.Close())
 	}
 	if e.keyCache != nil {

@@ -52,10 +52,10 @@ type Options struct {
 	// Small values flag legitimate long scans; with large ones, memory may reach its limit first.
 	// The default is 30 s; a negative value disables the message.
 	OldReaderAfter time.Duration
-	// PulseBytes is how much a long scan reads before it moves to the newest snapshot; see
+	// RenewSnapshotBytes is how much a long scan reads before it moves to the newest snapshot; see
 	// ReadTx.Renew. With small values a scan spans more snapshots; large values retain more pages.
 	// The default is 32 MiB, or 16 MiB on 32-bit platforms.
-	PulseBytes int64
+	RenewSnapshotBytes int64
 	// MaxUnflushedBytes limits the memory of page versions that are unflushed or retained for
 	// readers, and also the changes of one transaction. Above the limit, Write flushes first, and
 	// fails if that does not help. The default is 1 GiB.
@@ -66,19 +66,19 @@ type Options struct {
 	// default, nothing is reserved.
 	DeleteReserveBytesMax int64
 
-	// HeldLogBytesMax limits the journals that a LogHold may retain beyond what recovery needs. A
-	// hold is also limited to a quarter of the available disk space. With small values, every
-	// outage of the backup target interrupts a continuous backup. The default is 10 GiB.
-	HeldLogBytesMax int64
+	// BackupJournalBytesMax limits the journals that a LogHold may retain beyond what recovery
+	// needs. A hold is also limited to a quarter of the available disk space. With small values,
+	// every outage of the backup target interrupts a continuous backup. The default is 10 GiB.
+	BackupJournalBytesMax int64
 
 	// PoolBytesMax limits the memory of released page buffers that are kept for reuse. Small values
 	// cause more allocations under load. The default is 64 MiB.
 	PoolBytesMax int64
 
-	// NoMapping makes transactions read pages into their own memory instead of mapping the data
+	// NoMmap makes transactions read pages into their own memory instead of mapping the data
 	// file, at the cost of a system call per page. It is meant for address spaces that are too
 	// small for a mapping. It is always set on 32-bit platforms, and with Encryption.
-	NoMapping bool
+	NoMmap bool
 	// TxPageBytesMax limits the pages that one transaction may pin if the file is not mapped. Reads
 	// beyond the limit fail with *PagesHeldError. The default is 256 MiB, or 64 MiB on 32-bit
 	// platforms.
@@ -118,17 +118,17 @@ func (o Options) withDefaults() Options {
 	setDefault(&o.FlushAboveBytes, 64<<20)
 	setDefault(&o.SyncAboveBytes, max(128<<20, 2*o.FlushAboveBytes))
 	setDefault(&o.MaxUnflushedBytes, 1<<30)
-	setDefault(&o.HeldLogBytesMax, 10<<30)
+	setDefault(&o.BackupJournalBytesMax, 10<<30)
 	setDefault(&o.FlushEvery, time.Second)
 	setDefault(&o.SyncEvery, 30*time.Second)
 	setDefault(&o.SlowIOAfter, iometrics.DefaultSlowAfter)
 	setDefault(&o.CompressAboveBytes, 4<<10)
 	setDefault(&o.OldReaderAfter, 30*time.Second)
-	setDefault(&o.PulseBytes, pulseBytes)
+	setDefault(&o.RenewSnapshotBytes, pulseBytes)
 	setDefault(&o.PoolBytesMax, poolBytesMax)
 	setDefault(&o.TxPageBytesMax, txPageBytesMax)
 	setDefault(&o.TxCacheBytes, 1<<20)
-	o.NoMapping = o.NoMapping || mappingForbidden || o.Encryption != nil
+	o.NoMmap = o.NoMmap || mappingForbidden || o.Encryption != nil
 	o.JournalBytesMin = (o.JournalBytesMin + journalBytesUnit - 1) / journalBytesUnit * journalBytesUnit
 	o.JournalBytesMax = max(o.JournalBytesMin, o.JournalBytesMax/journalBytesUnit*journalBytesUnit)
 	return o

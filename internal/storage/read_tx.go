@@ -68,7 +68,7 @@ func (tx *ReadTx) Close() {
 	invariant.Assert(snap != nil, "read transaction closed twice")
 	e := tx.env
 	tx.snap = nil
-	if e.opts.NoMapping {
+	if e.opts.NoMmap {
 		tx.frames.reset()
 	}
 	e.readTxPool.Put(tx)

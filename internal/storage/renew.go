@@ -15,16 +15,16 @@ func (tx *ReadTx) Renew() error {
 		return &ClosedError{Dir: e.opts.Dir}
 	}
 	tx.snap = next
-	if e.opts.NoMapping {
+	if e.opts.NoMmap {
 		tx.frames.reset()
 	}
 	e.releaseSnapshot(old)
 	return nil
 }
 
-// PulseBytes returns Options.PulseBytes, the number of bytes that a scan should read between calls
-// to Renew.
-func (tx *ReadTx) PulseBytes() int64 { return tx.env.opts.PulseBytes }
+// RenewSnapshotBytes returns Options.RenewSnapshotBytes, the number of bytes that a scan should
+// read between calls to Renew.
+func (tx *ReadTx) RenewSnapshotBytes() int64 { return tx.env.opts.RenewSnapshotBytes }
 
 // releaseSnapshot removes one reader from snap.
 func (e *Env) releaseSnapshot(snap *snapshot) {

@@ -29,8 +29,8 @@ type variant struct {
 func (v *variant) String() string {
 	return fmt.Sprintf("journals of %d to %d KiB, compress above %d, flush above %d KiB, sync above %d KiB, unflushed at most %d KiB, "+
 		"pulse %d, cache %d KiB, no mapping %v, encryption %d, manual %v, async %v", v.JournalBytesMin>>10, v.JournalBytesMax>>10,
-		v.CompressAboveBytes, v.FlushAboveBytes>>10, v.SyncAboveBytes>>10, v.MaxUnflushedBytes>>10, v.PulseBytes,
-		v.TxCacheBytes>>10, v.NoMapping, v.algorithm, v.ManualFlush, v.async)
+		v.CompressAboveBytes, v.FlushAboveBytes>>10, v.SyncAboveBytes>>10, v.MaxUnflushedBytes>>10, v.RenewSnapshotBytes,
+		v.TxCacheBytes>>10, v.NoMmap, v.algorithm, v.ManualFlush, v.async)
 }
 
 // randomVariant returns the variant with the given number. The way of reading pages cycles with the
@@ -46,14 +46,14 @@ func randomVariant(number uint64) *variant {
 	v.SyncAboveBytes = oneOf[int64](random, 16<<10, 256<<10, 128<<20)
 	// The smallest of these limits barely fits the workload's largest transaction.
 	v.MaxUnflushedBytes = oneOf[int64](random, 448<<10, 1<<20, 1<<30)
-	v.PulseBytes = oneOf[int64](random, 1, 16<<10, 16<<20)
+	v.RenewSnapshotBytes = oneOf[int64](random, 1, 16<<10, 16<<20)
 	v.TxCacheBytes = oneOf[int64](random, 8<<10, 64<<10, 1<<20)
 	v.FlushEvery = oneOf(random, time.Millisecond, time.Hour)
 	v.SyncEvery = oneOf(random, 2*time.Millisecond, time.Hour)
 	v.ManualFlush = random.IntN(3) > 0
 	switch number % 4 {
 	case 1:
-		v.NoMapping = true
+		v.NoMmap = true
 	case 2:
 		v.algorithm = crypt.AESGCM
 	case 3:

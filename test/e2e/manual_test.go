@@ -1,8 +1,8 @@
 package e2e_test
 
 import (
-	"errors"
 	"context"
+	"errors"
 	"flag"
 	"os"
 	"os/exec"

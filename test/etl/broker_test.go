@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // brokerChange returns a change to the document "orders/<n>" that loads body to target. Its change
@@ -72,7 +72,7 @@ func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored ma
 // entries that only advance an offset (consume.Message.Marker).
 func receiveUntil(t *testing.T, c consume.Consumer, last string) (messages []consume.Message) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), thirdparty.WaitTimeout)
 	defer cancel()
 	for len(messages) == 0 || messages[len(messages)-1].ID != last {
 		b, err := c.Receive(ctx)
@@ -135,7 +135,7 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 // sink, which the tests always name "in".
 func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()
-	outside.Await(t, fmt.Sprint(id, " is at least ", atLeast), func() error {
+	thirdparty.Await(t, fmt.Sprint(id, " is at least ", atLeast), func() error {
 		docs, err := c.Load(t.Context(), node, id)
 		if err == nil && docs[0].Value < atLeast {
 			status, _ := taskStatus(t, c, node, "in")

@@ -16,10 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/elasticsearch"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
-var openSearch = &outside.Server{
+var openSearch = &thirdparty.Server{
 	Name: "opensearch",
 	// OpenSearch refuses to run as root, and its user may not be able to read the checkout, so it
 	// runs from a copy.
@@ -46,7 +46,7 @@ var openSearch = &outside.Server{
 		cmd := exec.Command(dir+"/server/bin/opensearch", "-Ediscovery.type=single-node", "-Enetwork.host=127.0.0.1", "-Ehttp.port="+port, "-Etransport.port=0",
 			"-Ecluster.routing.allocation.disk.threshold_enabled=false")
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "OPENSEARCH_JAVA_HOME=" + dir + "/jvm", "OPENSEARCH_TMPDIR=" + dir}
-		return outside.Unprivileged(t, dir, cmd)
+		return thirdparty.Unprivileged(t, dir, cmd)
 	},
 }
 
@@ -56,14 +56,14 @@ var openSearch = &outside.Server{
 type searchIndex struct {
 	t     *testing.T
 	name  string
-	proxy *outside.Proxy
+	proxy *thirdparty.Proxy
 }
 
 func newSearchIndex(t *testing.T) searchIndex {
 	t.Helper()
 	skipWithoutServers(t)
-	index := searchIndex{t, newName(), outside.NewProxy(t, openSearch.Address(t))}
-	outside.Await(t, "OpenSearch", func() error { return index.request("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
+	index := searchIndex{t, newName(), thirdparty.NewProxy(t, openSearch.Address(t))}
+	thirdparty.Await(t, "OpenSearch", func() error { return index.request("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
 	return index
 }
 
@@ -72,7 +72,7 @@ func newSearchIndex(t *testing.T) searchIndex {
 func (index searchIndex) request(method, path, body string, dst any) error {
 	request, _ := http.NewRequestWithContext(index.t.Context(), method, "http://"+index.proxy.Server+path, strings.NewReader(body))
 	request.Header.Set("Content-Type", "application/json")
-	response, err := (&http.Client{Transport: outside.LoopbackOnly().Transport(nil)}).Do(request)
+	response, err := (&http.Client{Transport: thirdparty.LoopbackOnly().Transport(nil)}).Do(request)
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
 	must(t, index.checkContents("orders/1=1 orders/1=2"))
 }
 
-func TestElasticsearch_RefusesOneDocument(t *testing.T) {
+func TestElasticsearch_RejectedDocumentDoesNotFailBatch(t *testing.T) {
 	index := newSearchIndex(t)
 	d := index.newDestination()
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1"), index.change("orders/2", "2", "3")))
@@ -190,10 +190,10 @@ func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 	index := newSearchIndex(t)
 	d := index.newDestination()
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1", "2")))
-	for _, fail := range []func(){func() { index.proxy.SetCut(outside.Cut{After: "external_gte"}) }, func() { index.proxy.SetDown(true); d.Close() }} {
+	for _, fail := range []func(){func() { index.proxy.SetCut(thirdparty.Cut{After: "external_gte"}) }, func() { index.proxy.SetDown(true); d.Close() }} {
 		fail()
 		if err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
-			t.Fatalf("got %v, want an error that makes the task wait", err)
+			t.Fatalf("got %v, want a retryable error", err)
 		}
 	}
 	index.proxy.SetDown(false)
@@ -211,11 +211,11 @@ func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
 		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + index.name + "', { Total })"},
 	}}, nil))
-	outside.Await(t, "entries arrive", func() error { return index.checkContents("orders/1=1 orders/1=2 orders/2=3") })
+	thirdparty.Await(t, "entries arrive", func() error { return index.checkContents("orders/1=1 orders/1=2 orders/2=3") })
 
 	owner := awaitTaskOwner(t, c)
 	c.Kill(owner)
 	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs",
 		nodes.Batch(orderPutCommand("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	outside.Await(t, "another node takes over", func() error { return index.checkContents("orders/1=4") })
+	thirdparty.Await(t, "another node takes over", func() error { return index.checkContents("orders/1=4") })
 }

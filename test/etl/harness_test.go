@@ -14,11 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 func TestMain(m *testing.M) {
-	defer outside.StopAll()
+	defer thirdparty.StopAll()
 	m.Run()
 }
 
@@ -53,7 +53,7 @@ func mustRun(t *testing.T, cmd *exec.Cmd) {
 
 // testNode returns the connection.Node that destinations get in these tests.
 func testNode() connection.Node {
-	return connection.Node{Policy: outside.LoopbackOnly(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
+	return connection.Node{Policy: thirdparty.LoopbackOnly(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // startNodes starts a cluster of three processes of the real binary, which may connect only to

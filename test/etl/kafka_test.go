@@ -24,7 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // startKafka starts a broker with the topic "t", which has one partition.
@@ -155,7 +155,7 @@ func TestKafka_ReportsOutage(t *testing.T) {
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
 	_, err := d.Begin(t.Context(), 1)
 	wantUnavailable(t, err, "connect to Kafka")
-	outside.Await(t, "the consumer reports the outage", func() error {
+	thirdparty.Await(t, "the consumer reports the outage", func() error {
 		if _, err := c.Receive(t.Context()); err == nil {
 			return errors.New("Receive still returns no error")
 		}
@@ -262,7 +262,7 @@ func kafkaConnectionString(broker *kfake.Cluster) nodes.Object {
 func TestKafka_SinkCountsOnceAcrossKills(t *testing.T) {
 	broker := startKafka(t)
 	must(t, broker.CreateTopic("three", 3, nil))
-	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(outside.LoopbackOnly().Dial), kgo.DefaultProduceTopic("three"))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(thirdparty.LoopbackOnly().Dial), kgo.DefaultProduceTopic("three"))
 	must(t, err)
 	defer producer.Close()
 	testSinkCountsAcrossKills(t, kafkaConnectionString(broker), "three", func(from, to int) {

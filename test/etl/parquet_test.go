@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // queryCurrentSales runs the query from the manual in DuckDB, on the Parquet files under dir. The
@@ -85,7 +85,7 @@ func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 	}, nil))
 	awaitSales := func(want string) {
 		t.Helper()
-		outside.Await(t, "the files have the rows", func() error {
+		thirdparty.Await(t, "the files have the rows", func() error {
 			if got, err := queryCurrentSales(t, dir); got != want {
 				return fmt.Errorf("DuckDB returned %s (error: %w), want only the rows of the current documents", got, err)
 			}

@@ -22,19 +22,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/rabbitmq"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // epmdServer is Erlang's name server. If RabbitMQ started it, it would keep running after the
 // tests.
-var epmdServer = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
+var epmdServer = thirdparty.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir, serverCommand(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
+	return thirdparty.Unprivileged(t, dir, serverCommand(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
 }}
 
 // rabbitServer is a RabbitMQ server that accepts messages of up to 100,000 bytes. Its user "all"
 // has all permissions, and its user "none" has no permissions.
-var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
+var rabbitServer = thirdparty.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	for name, text := range map[string]string{
 		"inetrc":        "{lookup,[file]}.\n", // otherwise Erlang waits for DNS
@@ -44,11 +44,11 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
-	free := outside.Listen(t)
+	free := thirdparty.Listen(t)
 	must(t, free.Close())
 	_, distPort, _ := net.SplitHostPort(free.Addr().String())
 	_, epmdPort, _ := net.SplitHostPort(epmdServer.Address(t))
-	return outside.Unprivileged(t, dir, serverCommand(t, "rabbitmq-server", []string{
+	return thirdparty.Unprivileged(t, dir, serverCommand(t, "rabbitmq-server", []string{
 		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + epmdPort, "RABBITMQ_NODENAME=test@localhost",
 		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + distPort,
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -kernel inet_dist_use_interface {127,0,0,1}", "RABBITMQ_CONF_ENV_FILE=" + dir + "/none",
@@ -63,9 +63,9 @@ func openRabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	skipWithoutServers(t)
 	address = rabbitServer.Address(t)
 	var conn *amqp.Connection
-	outside.Await(t, "RabbitMQ responds", func() (err error) {
+	thirdparty.Await(t, "RabbitMQ responds", func() (err error) {
 		conn, err = amqp.DialConfig("amqp://all:hunter2@"+address, amqp.Config{Dial: func(network, to string) (net.Conn, error) {
-			return outside.LoopbackOnly().Dial(t.Context(), network, to)
+			return thirdparty.LoopbackOnly().Dial(t.Context(), network, to)
 		}})
 		return err
 	})
@@ -158,7 +158,7 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 		c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, failingQueue}, Node: o.Node})
 		must(t, err)
 		t.Cleanup(c.Close)
-		ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
+		ctx, cancel := context.WithTimeout(t.Context(), thirdparty.WaitTimeout)
 		t.Cleanup(cancel)
 		err = c.Open(ctx, nil)
 		if failingQueue == deleted {
@@ -244,10 +244,10 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 // receive it twice.
 func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
 	_, address := openRabbitChannel(t)
-	name, proxy := newName(), outside.NewProxy(t, address)
+	name, proxy := newName(), thirdparty.NewProxy(t, address)
 	d := beginDestination(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
-	proxy.SetCut(outside.Cut{After: "lost confirm"})
+	proxy.SetCut(thirdparty.Cut{After: "lost confirm"})
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
 	proxy.SetDown(true)
 	_, err := d.Begin(t.Context(), 1)
@@ -293,7 +293,7 @@ func TestRabbitMQ_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
 	wantUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")
 
 	tlsConfig, certificate := brokerTLS()
-	secured := tls.NewListener(outside.Listen(t), tlsConfig)
+	secured := tls.NewListener(thirdparty.Listen(t), tlsConfig)
 	go proxyTLS(t, secured, address)
 	o = rabbitOptions("amqps://all:hunter2@" + secured.Addr().String())
 	wantReport(o, "unknown authority")
@@ -310,7 +310,7 @@ func proxyTLS(t *testing.T, listener net.Listener, address string) {
 		if err != nil {
 			return
 		}
-		server, err := outside.LoopbackOnly().Dial(t.Context(), "tcp", address)
+		server, err := thirdparty.LoopbackOnly().Dial(t.Context(), "tcp", address)
 		if err != nil {
 			return
 		}

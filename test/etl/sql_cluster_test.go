@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // sqlScript is the task's transform. It loads a document with the ID prefix "once/" to the
@@ -47,7 +47,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 					return n
 				}
 				before := count()
-				outside.Await(t, "rows arrive", func() error {
+				thirdparty.Await(t, "rows arrive", func() error {
 					if n := count(); n < before+200 {
 						return fmt.Errorf("the table log has %d rows, want 200 more than before", n)
 					}
@@ -58,7 +58,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				awaitMoreRows()
 				owner, term := awaitTaskOwner(t, c), db.mustExec("SELECT term FROM rookery_position")
 				c.Kill(owner)
-				outside.Await(t, "another node takes over", func() error {
+				thirdparty.Await(t, "another node takes over", func() error {
 					if slices.Equal(db.mustExec("SELECT term FROM rookery_position"), term) {
 						return fmt.Errorf("the term is still %s", term)
 					}
@@ -68,9 +68,9 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				c.Restart(owner)
 			}
 			stop()
-			outside.Await(t, "the rows equal the documents", func() error { return compareSQLRows(t.Context(), c, db) })
+			thirdparty.Await(t, "the rows equal the documents", func() error { return compareSQLRows(t.Context(), c, db) })
 			t.Logf("%s insert-only rows", db.mustExec("SELECT count(*) FROM log")[0])
-			outside.Await(t, "the refused document is listed", func() error {
+			thirdparty.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
 				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
 					return fmt.Errorf("unexpected response %v (error: %w)", list, err)

@@ -26,7 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/mysql"
 	"github.com/rookerydb/rookery/internal/tasks/etl/postgres"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // sqlPassword is the password of the task's user. It contains spaces, a semicolon and a quote, to
@@ -35,7 +35,7 @@ const sqlPassword = "not a; real 'secret"
 
 // sqlServer describes a test server: PostgreSQL or MariaDB.
 type sqlServer struct {
-	*outside.Server
+	*thirdparty.Server
 	driver load.Driver
 	// factory is the FactoryName of a connection string, which selects the driver.
 	factory                  string
@@ -50,12 +50,12 @@ type sqlServer struct {
 
 var (
 	postgresServer = &sqlServer{
-		Server: &outside.Server{Name: "PostgreSQL", Prepare: postgresPrepare, Command: postgresCommand, Signal: os.Interrupt},
+		Server: &thirdparty.Server{Name: "PostgreSQL", Prepare: postgresPrepare, Command: postgresCommand, Signal: os.Interrupt},
 		driver: postgres.New, factory: "Npgsql", sslModeOff: "Disable", commitMarker: "COMMIT\x00",
 		admin: postgresAdmin, systemDatabase: "postgres", createUserSQL: "CREATE USER %s PASSWORD '%s'",
 	}
 	mariaServer = &sqlServer{
-		Server: &outside.Server{Name: "MariaDB", Prepare: mariaPrepare, Command: mariaCommand},
+		Server: &thirdparty.Server{Name: "MariaDB", Prepare: mariaPrepare, Command: mariaCommand},
 		driver: mysql.New, factory: "MySqlConnector.MySqlConnectorFactory", sslModeOff: "None", commitMarker: "COMMIT",
 		admin: mariaAdmin, systemDatabase: "mysql", createUserSQL: "CREATE USER %s IDENTIFIED BY '%s'",
 	}
@@ -79,12 +79,12 @@ func writeServerFile(t *testing.T, dir, name, text string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `umask 077; cat >"$0"`, name)
 	cmd.Stdin = strings.NewReader(text)
-	mustRun(t, outside.Unprivileged(t, dir, cmd))
+	mustRun(t, thirdparty.Unprivileged(t, dir, cmd))
 }
 
 func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
-	mustRun(t, outside.Unprivileged(t, dir,
+	mustRun(t, thirdparty.Unprivileged(t, dir,
 		serverCommand(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
 	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "data/server.crt", certificate)
@@ -97,7 +97,7 @@ func postgresPrepare(t *testing.T, dir string) {
 // it.
 func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir,
+	return thirdparty.Unprivileged(t, dir,
 		serverCommand(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
 }
 
@@ -105,9 +105,9 @@ func postgresAdmin(t *testing.T, address, database string) func(string) ([]strin
 	t.Helper()
 	config, err := pgconn.ParseConfig("postgres://postgres@" + address + "/" + database + "?sslmode=disable&timezone=UTC")
 	must(t, err)
-	config.DialFunc = outside.LoopbackOnly().Dial
+	config.DialFunc = thirdparty.LoopbackOnly().Dial
 	var conn *pgconn.PgConn
-	outside.Await(t, "PostgreSQL is ready", func() (err error) {
+	thirdparty.Await(t, "PostgreSQL is ready", func() (err error) {
 		conn, err = pgconn.ConnectConfig(t.Context(), config)
 		return err
 	})
@@ -136,7 +136,7 @@ func formatSQLRow(values [][]byte) string {
 
 func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
-	mustRun(t, outside.Unprivileged(t, dir,
+	mustRun(t, thirdparty.Unprivileged(t, dir,
 		serverCommand(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
 	certificate, key := sqlServerCertificate()
 	writeServerFile(t, dir, "server.crt", certificate)
@@ -148,7 +148,7 @@ func mariaPrepare(t *testing.T, dir string) {
 // time zone other than UTC.
 func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir, serverCommand(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
+	return thirdparty.Unprivileged(t, dir, serverCommand(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
 		"--socket="+dir+"/socket", "--skip-name-resolve", "--ssl-cert="+dir+"/server.crt", "--ssl-key="+dir+"/server.key", "--character-set-server=utf8mb4",
 		"--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=4M", "--max-connect-errors=100000",
 		"--sql-mode=NO_BACKSLASH_ESCAPES", "--default-time-zone=+09:00"))
@@ -157,14 +157,14 @@ func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
 	t.Helper()
 	config := mysqldriver.NewConfig()
-	config.User, config.Addr, config.DBName, config.MultiStatements, config.DialFunc = "root", address, database, true, outside.LoopbackOnly().Dial
+	config.User, config.Addr, config.DBName, config.MultiStatements, config.DialFunc = "root", address, database, true, thirdparty.LoopbackOnly().Dial
 	config.Params = map[string]string{"time_zone": "'+00:00'"}
 	connector, err := mysqldriver.NewConnector(config)
 	must(t, err)
 	db := stdsql.OpenDB(connector)
 	db.SetMaxOpenConns(1)
 	t.Cleanup(func() { db.Close() })
-	outside.Await(t, "MariaDB is ready", func() error { return db.PingContext(t.Context()) })
+	thirdparty.Await(t, "MariaDB is ready", func() error { return db.PingContext(t.Context()) })
 	return func(text string) (all []string, _ error) {
 		if !strings.HasPrefix(text, "SELECT") {
 			_, err := db.ExecContext(t.Context(), text)
@@ -195,7 +195,7 @@ type sqlDatabase struct {
 	*sqlServer
 	t     *testing.T
 	name  string
-	proxy *outside.Proxy
+	proxy *thirdparty.Proxy
 	// adminQuery runs statements as the superuser, bypassing the proxy; see sqlServer.admin.
 	adminQuery func(text string) ([]string, error)
 }
@@ -204,7 +204,7 @@ type sqlDatabase struct {
 func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	t.Helper()
 	skipWithoutServers(t)
-	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), adminQuery: s.admin(t, s.Address(t), s.systemDatabase)}
+	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: thirdparty.NewProxy(t, s.Address(t)), adminQuery: s.admin(t, s.Address(t), s.systemDatabase)}
 	db.mustExec("CREATE DATABASE " + db.name)
 	db.mustExec(fmt.Sprintf(s.createUserSQL, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
 	db.adminQuery = s.admin(t, s.Address(t), db.name)

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // shopSchema has a parent table, a child table with a foreign key, and the table log. The task only
@@ -133,7 +133,7 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 		go func() { done <- owner.send("old", c) }()
 		<-frozen
 		successor := db.newDestination(db.options("log"))
-		outside.Await(t, "the new owner begins", func() error {
+		thirdparty.Await(t, "the new owner begins", func() error {
 			_, err := successor.Begin(t.Context(), 2)
 			return err
 		})
@@ -144,8 +144,8 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 }
 
 // The test first drops the response to a COMMIT. It then cuts the connection in each turn of a
-// batch, where a turn is one request or one response (see outside.Cut). The number of turns comes
-// from the undisturbed batch "0", for which the following SetCut returns the count.
+// batch, where a turn is one request or one response (see thirdparty.Cut). The number of turns
+// comes from the undisturbed batch "0", for which the following SetCut returns the count.
 //
 // After a failure the test does what the task does: it calls Begin, and sends the batch again
 // unless its position was stored. The table log must have each batch exactly once.
@@ -153,9 +153,9 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
-		db.proxy.SetCut(outside.Cut{})
+		db.proxy.SetCut(thirdparty.Cut{})
 		must(t, owner.send("0", shopOrderChange(t, "o/1", 0)))
-		turns, _ := db.proxy.SetCut(outside.Cut{After: s.commitMarker})
+		turns, _ := db.proxy.SetCut(thirdparty.Cut{After: s.commitMarker})
 		wantRetryable(t, owner.send("1", shopOrderChange(t, "o/1", 1)), "commit")
 		if got := owner.begin(); got != "1" {
 			t.Fatalf("after a commit whose response was lost, the position is %q, want 1", got)
@@ -163,10 +163,10 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 		want := []string{"0", "1"}
 		for turn := range turns {
 			position, change := fmt.Sprint(2+turn), shopOrderChange(t, "o/1", 2+turn)
-			db.proxy.SetCut(outside.Cut{Turn: turn + 1})
+			db.proxy.SetCut(thirdparty.Cut{Turn: turn + 1})
 			if err := owner.send(position, change); err != nil {
 				wantRetryable(t, err, "")
-				if db.proxy.SetCut(outside.Cut{}); owner.begin() != position {
+				if db.proxy.SetCut(thirdparty.Cut{}); owner.begin() != position {
 					must(t, owner.send(position, change))
 				}
 			}
@@ -210,7 +210,7 @@ func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 		}
 		o.Definition.CommandTimeout = new(1)
 		shortTimeout := db.newDestination(o)
-		outside.Await(t, "the task begins", func() error {
+		thirdparty.Await(t, "the task begins", func() error {
 			_, err := shortTimeout.Begin(t.Context(), 1)
 			return err
 		})

@@ -132,7 +132,7 @@ func collectObserved(ops []Op) observedValues {
 
 // tookEffect reports whether an operation with an unknown outcome took effect before the final
 // read. Each value is written only once, and is read before it is overwritten, so the operation
-// took effect exactly if one of its values was read. known is false for an operation that only
+// took effect if and only if one of its values was read. known is false for an operation that only
 // deletes, because a delete writes 0, which is not unique.
 func (seen observedValues) tookEffect(op Op) (happened, known bool) {
 	for _, value := range op.Writes {

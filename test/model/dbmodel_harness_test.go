@@ -59,7 +59,7 @@ func modelOptions(fsys vfs.FS) database.Options {
 func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compression docstore.CompressionPolicy) {
 	o = modelOptions(memfs.New(memfs.WithoutCrashTracking()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
-	o.Storage.NoMapping = source.IntN(3) == 0
+	o.Storage.NoMmap = source.IntN(3) == 0
 	o.Storage.JournalBytesMax = int64(pick(source, 16<<10, 64<<10, 1<<20))
 	if source.IntN(3) == 0 {
 		o.Encryption = storagetest.Encryption(0, 1)
@@ -79,8 +79,8 @@ func (h *harness) open() {
 // applyPolicies sets the model's revision policies on the database.
 func (h *harness) applyPolicies() {
 	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.model.defaultRevisionPolicy})
-	if h.db.Store().SetConflictPolicy(nil); h.model.noConflictRevisions {
-		h.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
+	if h.db.Store().SetConflictRevisionPolicy(nil); h.model.noConflictRevisions {
+		h.db.Store().SetConflictRevisionPolicy(&docstore.RevisionPolicy{Disabled: true})
 	}
 }
 

@@ -29,7 +29,7 @@ func allVariants() (all []variant) {
 }
 
 func (v variant) apply(h *harness) {
-	h.options.Encryption, h.options.Storage.NoMapping = nil, v.unmapped
+	h.options.Encryption, h.options.Storage.NoMmap = nil, v.unmapped
 	if v.encrypted {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}

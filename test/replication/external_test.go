@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // Two servers replicate to each other, and neither may echo a change, that is, send it back to the
@@ -16,7 +16,7 @@ import (
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
-	proxyToA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
+	proxyToA := thirdparty.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
 	if out := a.run("replication", "add", a.shopURL, b.shopURL, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
 		t.Errorf("replication add printed %q, want it to report the connection", out)
 	}
@@ -29,7 +29,7 @@ func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	b.put("b", "marker")
 	a.awaitValue("b", "marker")
 	// An empty Cut breaks nothing; this call only reads the byte count.
-	if _, bytes := proxyToA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
+	if _, bytes := proxyToA.SetCut(thirdparty.Cut{}); bytes > len(noise)/10 {
 		t.Errorf("%d bytes passed from B to A, want less than a tenth of the document (no echo)", bytes)
 	}
 	b.run("document", "delete", b.shopURL, "large")

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/test/nodes"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // grantAndConnect gives a sink access to the hub "stores", and connects it. "hub grant" writes the
@@ -254,7 +254,7 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 			for writer := range 2 * nodes.Count {
 				cluster.awaitValue(node, fmt.Sprintf("of/%d-%d", writer/nodes.Count, writer%nodes.Count), writes)
 			}
-			outside.Await(t, "the counter has each increment once", func() error {
+			thirdparty.Await(t, "the counter has each increment once", func() error {
 				var got struct{ Counters []struct{ TotalValue int } }
 				err := cluster.Do(t.Context(), node, "GET counters?docId=sum&counter=n", nil, &got)
 				if err == nil && got.Counters[0].TotalValue != 2*nodes.Count*writes {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // socket is a TCP or UDP socket, with its ports.
@@ -86,7 +86,7 @@ func TestPorts_MatchTheManual(t *testing.T) {
 	plainA := startPlain(t)
 	plainB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plainA.url)...)
 	for _, s := range []*server{securedA, plainA} {
-		outside.Await(t, "the second node gets a replica", func() error {
+		thirdparty.Await(t, "the second node gets a replica", func() error {
 			_, err := s.tryRun("", "database", "replica", "add", s.shopURL, "B")
 			return err
 		})

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // restart starts an unsecured server again, on a new port.
@@ -82,7 +82,7 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 	for _, s := range []*server{b, a} {
 		s.awaitValue("lost", "lost", "first", "marker")
 		s.awaitValue("new", "new", "ordinary", "cluster-wide")
-		outside.Await(t, "the counter has the increments of both histories", func() error {
+		thirdparty.Await(t, "the counter has the increments of both histories", func() error {
 			if got := s.request("GET", "counters?docId=ordinary", ""); !strings.Contains(got, `"TotalValue":131`) {
 				return fmt.Errorf("counters at %s = %s, want a total of 131", s.url, got)
 			}

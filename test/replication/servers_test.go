@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // loopbackOnlyArgs lets a server connect to 127.0.0.1, and to no other host.
@@ -106,7 +106,7 @@ func (s *server) start(settings ...string) *server {
 	case s.url = <-urls:
 	case <-exited:
 		t.Fatal("the server exited during startup")
-	case <-time.After(outside.WaitTimeout):
+	case <-time.After(thirdparty.WaitTimeout):
 		t.Fatal("the server did not start in time")
 	}
 	if s.shopURL = s.url + "/Shop"; slices.Contains(settings, "--secure") {
@@ -180,7 +180,7 @@ func (s *server) value(id string) string {
 func (s *server) awaitValue(value string, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
-		outside.Await(s.t, id+" is replicated", func() error {
+		thirdparty.Await(s.t, id+" is replicated", func() error {
 			if got := s.value(id); got != value {
 				return fmt.Errorf("Value = %.20q at %s, want %.20q", got, s.url, value)
 			}
@@ -205,7 +205,7 @@ func (s *server) wantAbsent(ids ...string) {
 // the destination lacks.
 func (s *server) awaitStatus(parts ...string) {
 	s.t.Helper()
-	outside.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {
+	thirdparty.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {
 		list := s.run("replication", "list", s.shopURL, "-o", "ndjson")
 		if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(list, part) }) {
 			return errors.New(list)

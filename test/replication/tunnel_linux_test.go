@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 const sshd = "/usr/sbin/sshd" // sshd must be started by its absolute path
@@ -27,7 +27,7 @@ func startSSH(t *testing.T) (dir string) {
 	if os.Geteuid() == 0 {
 		must(t, os.MkdirAll("/run/sshd", 0o755)) // sshd refuses to start without it
 	}
-	address, stop := outside.Start(t, func(port string) *exec.Cmd {
+	address, stop := thirdparty.Start(t, func(port string) *exec.Cmd {
 		return exec.Command(sshd, "-D", "-e", "-f", os.DevNull, "-h", inDir("host"), "-o", "ListenAddress=127.0.0.1:"+port,
 			"-o", "AuthorizedKeysFile="+inDir("id.pub"),
 			"-o", "StrictModes=no", "-o", "PidFile=none", "-o", "PasswordAuthentication=no", "-o", "KbdInteractiveAuthentication=no")

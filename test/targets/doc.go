@@ -5,5 +5,5 @@
 //
 // Start at the type server (servers_test.go). "make targets" installs the servers, and sets
 // ROOKERY_TARGETS to their directory; without it, only the tests with fake servers run. No test can
-// reach another machine: see outside.LoopbackOnly.
+// reach another machine: see thirdparty.LoopbackOnly.
 package targets

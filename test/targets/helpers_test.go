@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
-var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: outside.LoopbackOnly().Transport(nil)} })
+var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: thirdparty.LoopbackOnly().Transport(nil)} })
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 // await polls cond until it returns true. It fails the test on a timeout.
 func await(t *testing.T, description string, cond func() bool) {
 	t.Helper()
-	for timeout := time.After(outside.WaitTimeout); !cond(); {
+	for timeout := time.After(thirdparty.WaitTimeout); !cond(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-timeout:

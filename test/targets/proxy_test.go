@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
-type proxy struct{ *outside.Proxy }
+type proxy struct{ *thirdparty.Proxy }
 
 func newProxy(t *testing.T, s *server) proxy {
 	t.Helper()
-	return proxy{outside.NewProxy(t, s.Address(t))}
+	return proxy{thirdparty.NewProxy(t, s.Address(t))}
 }
 
 // route returns a copy of dest that connects through the proxy.

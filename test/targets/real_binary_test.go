@@ -19,7 +19,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 type object = map[string]any
@@ -38,7 +38,7 @@ func startNode(t *testing.T, settings ...string) *node {
 		t.Skip("needs the binary: run make targets")
 	}
 	n := &node{t: t, dir: t.TempDir()}
-	address, stop := outside.Start(t, func(port string) *exec.Cmd {
+	address, stop := thirdparty.Start(t, func(port string) *exec.Cmd {
 		return exec.Command(os.Getenv("ROOKERY_BIN"), append([]string{
 			"serve", "--DataDir=" + n.dir, "--ServerUrl=http://127.0.0.1:" + port, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1",
 		}, settings...)...)

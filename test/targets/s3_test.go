@@ -15,7 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // assumeRole returns a copy of dest with temporary credentials that allow only the given actions.
@@ -95,7 +95,7 @@ func TestS3_RerunsCredentialScriptAfterRefusal(t *testing.T) {
 	reader, writer := assumeRole(t, dest, "s3:GetObject"), assumeRole(t, dest, "s3:*")
 	writeCredentials(reader)
 	dest.S3.AwsAccessKey, dest.S3.AwsSecretKey, dest.S3.Script = "", "", &objstore.Script{
-		Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.WaitTimeout.Milliseconds(),
+		Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: thirdparty.WaitTimeout.Milliseconds(),
 	}
 	opts := testOptions()
 	opts.Programs = []string{"cat"}

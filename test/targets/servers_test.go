@@ -25,7 +25,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/remote"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
@@ -33,7 +33,7 @@ const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
 var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
 
 func testOptions() objstore.Options {
-	return objstore.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: objstore.Backoff{FirstDelay: 5 * time.Millisecond}}
+	return objstore.Options{Connect: remote.Connect, Policy: thirdparty.LoopbackOnly(), Backoff: objstore.Backoff{FirstDelay: 5 * time.Millisecond}}
 }
 
 func openTarget(t *testing.T, opts objstore.Options, dest objstore.Destination) objstore.Target {
@@ -46,21 +46,21 @@ func openTarget(t *testing.T, opts objstore.Options, dest objstore.Destination) 
 
 // server is one of the real storage servers: MinIO, Azurite or OpenSSH.
 type server struct {
-	*outside.Server
+	*thirdparty.Server
 	partBytes int64 // a small part size for uploads; for S3, the smallest that is allowed
 	// create creates an empty bucket, container or folder on the server at address.
 	create func(t *testing.T, address string) objstore.Destination
 }
 
 var (
-	s3Server    = &server{&outside.Server{Name: "S3", Command: minioCommand}, 5 << 20, newBucket}
-	azureServer = &server{&outside.Server{Name: "Azure", Command: azuriteCommand}, 100 << 10, newContainer}
-	sftpServer  = &server{&outside.Server{Name: "SFTP", Command: sshdCommand}, 20 << 10, newRemoteFolder}
+	s3Server    = &server{&thirdparty.Server{Name: "S3", Command: minioCommand}, 5 << 20, newBucket}
+	azureServer = &server{&thirdparty.Server{Name: "Azure", Command: azuriteCommand}, 100 << 10, newContainer}
+	sftpServer  = &server{&thirdparty.Server{Name: "SFTP", Command: sshdCommand}, 20 << 10, newRemoteFolder}
 	servers     = []*server{s3Server, azureServer, sftpServer}
 )
 
 func TestMain(m *testing.M) {
-	defer outside.StopAll()
+	defer thirdparty.StopAll()
 	m.Run()
 }
 
@@ -101,7 +101,7 @@ func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
 func s3Client(t *testing.T, address string) *minio.Core {
 	t.Helper()
 	c, err := minio.NewCore(address, &minio.Options{
-		Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.LoopbackOnly().Transport(nil),
+		Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: thirdparty.LoopbackOnly().Transport(nil),
 	})
 	must(t, err)
 	return c

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 func TestSFTP_SignsInWithKeys(t *testing.T) {
@@ -54,7 +54,7 @@ func startPasswordServer(t *testing.T, attempts *atomic.Int32) objstore.Destinat
 		return nil, nil
 	}}
 	config.AddHostKey(secondHostKey)
-	l, home := outside.Listen(t), t.TempDir()
+	l, home := thirdparty.Listen(t), t.TempDir()
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			go serveSFTP(conn, config, home)

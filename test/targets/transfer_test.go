@@ -15,7 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
-	"github.com/rookerydb/rookery/test/outside"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 // The suite runs with the default part size (0), and with a small one.
@@ -91,13 +91,13 @@ func TestTargets_ResumeAfterConnectionBreaksAtAnyPoint(t *testing.T) {
 		dest := s.newDestination(t)
 		p, large := newProxy(t, s), targettest.Random(1, int(2*s.partBytes+2000))
 		runAllOperations(t, s, testOptions(), p.route(dest).Sub("whole"), large)
-		turns, bytes := p.SetCut(outside.Cut{})
-		var cuts []outside.Cut
+		turns, bytes := p.SetCut(thirdparty.Cut{})
+		var cuts []thirdparty.Cut
 		for turn := range turns {
-			cuts = append(cuts, outside.Cut{Turn: turn + 1})
+			cuts = append(cuts, thirdparty.Cut{Turn: turn + 1})
 		}
 		for i := range 8 {
-			cuts = append(cuts, outside.Cut{Bytes: bytes * (2*i + 1) / 16})
+			cuts = append(cuts, thirdparty.Cut{Bytes: bytes * (2*i + 1) / 16})
 		}
 		t.Logf("%d cuts", len(cuts))
 		for i, c := range cuts {
@@ -115,9 +115,9 @@ func TestTargets_ResendOnlyOnePartAfterConnectionBreaks(t *testing.T) {
 		dest, opts := s.newDestination(t), testOptions()
 		opts.PartBytes = max(s.partBytes, 1<<20)
 		p, large := newProxy(t, s), targettest.Random(2, int(6*opts.PartBytes))
-		p.SetCut(outside.Cut{Bytes: len(large) * 9 / 10})
+		p.SetCut(thirdparty.Cut{Bytes: len(large) * 9 / 10})
 		must(t, putBytes(t, openTarget(t, opts, p.route(dest)), "large", large))
-		if _, bytes := p.SetCut(outside.Cut{}); bytes > len(large)*3/2 {
+		if _, bytes := p.SetCut(thirdparty.Cut{}); bytes > len(large)*3/2 {
 			t.Errorf("%d bytes were sent for a file of %d, want at most 1.5 times its size", bytes, len(large))
 		}
 		wantFile(t, openTarget(t, opts, dest), "large", large)
@@ -132,7 +132,7 @@ func TestTargets_AbandonStalledConnection(t *testing.T) {
 		opts.StallTimeout, opts.Backoff.Attempts = time.Second, 50
 		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
 		// The connection stalls in the first response, in the upload, and in the download.
-		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
+		for i, c := range []thirdparty.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
 			c.Silently = true
 			p.SetCut(c)
 			runAllOperations(t, s, opts, p.route(dest).Sub(fmt.Sprint(i)), large)

@@ -169,7 +169,7 @@ func TestSetGCLimit_SetsLimitOnlyIfNoneIsSet(t *testing.T) {
 }
 
 // The values of each Profile are, in order: FlushAboveBytes, MaxUnflushedBytes, PoolBytesMax,
-// TxPageBytesMax, PulseBytes, BatchBytesMax, DeliveryBytes and LowBytes.
+// TxPageBytesMax, RenewSnapshotBytes, BatchBytesMax, DeliveryBytes and LowBytes.
 func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 	const mib = 1 << 20
 	check := func(bytes int64, wordBits int, want memory.Profile) {
@@ -185,13 +185,13 @@ func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, gib, 2 * gib}
 	check(32*gib, 64, large)
 	check(0, 64, large) // an unknown limit counts as a large machine
-	large.PulseBytes = 256 * mib
+	large.RenewSnapshotBytes = 256 * mib
 	check(512*gib, 64, large)
 	check(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})
 	previous := memory.NewProfile(1)
 	for bytes := int64(1 * mib); bytes < 1<<40; bytes += bytes / 3 {
 		p := memory.NewProfile(bytes)
-		if p.FlushAboveBytes < previous.FlushAboveBytes || p.MaxUnflushedBytes < previous.MaxUnflushedBytes || p.PulseBytes < previous.PulseBytes ||
+		if p.FlushAboveBytes < previous.FlushAboveBytes || p.MaxUnflushedBytes < previous.MaxUnflushedBytes || p.RenewSnapshotBytes < previous.RenewSnapshotBytes ||
 			p.BatchBytesMax < previous.BatchBytesMax || p.FlushAboveBytes > p.MaxUnflushedBytes || p.LowBytes > bytes {
 			t.Errorf("NewProfile(%d) = %+v, want consistent sizes no smaller than the previous profile %+v", bytes, p, previous)
 		}

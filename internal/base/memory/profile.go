@@ -6,12 +6,12 @@ import "strconv"
 // The first five fields set the fields of the same names in storage.Options. Like BatchBytesMax,
 // they apply to each database separately.
 type Profile struct {
-	FlushAboveBytes   int64 // dirty pages that accumulate before a flush to the data file
-	MaxUnflushedBytes int64 // limit for all page versions in memory
-	PoolBytesMax      int64 // free page buffers retained for later transactions
-	TxPageBytesMax    int64 // pages that one transaction may pin in memory if the data file is not mapped
-	PulseBytes        int64 // data that a long read consumes before it moves to a new snapshot
-	BatchBytesMax     int64 // documents that one group commit writes
+	FlushAboveBytes    int64 // dirty pages that accumulate before a flush to the data file
+	MaxUnflushedBytes  int64 // limit for all page versions in memory
+	PoolBytesMax       int64 // free page buffers retained for later transactions
+	TxPageBytesMax     int64 // pages that one transaction may pin in memory if the data file is not mapped
+	RenewSnapshotBytes int64 // data that a long read consumes before it moves to a new snapshot
+	BatchBytesMax      int64 // documents that one group commit writes
 	// DeliveryBytes limits the batches held by subscription workers, across all databases. ETL
 	// tasks have a separate budget of the same size.
 	DeliveryBytes int64
@@ -32,14 +32,14 @@ func newProfile(limitBytes int64, wordBits int) Profile {
 		limitBytes = min(limitBytes, 1<<30-1)
 	}
 	return Profile{
-		FlushAboveBytes:   flushAboveBytes(limitBytes),
-		MaxUnflushedBytes: clamp(limitBytes/8, 32<<20, 1<<30),
-		PoolBytesMax:      clamp(limitBytes/64, 2<<20, 64<<20),
-		TxPageBytesMax:    clamp(limitBytes/16, 16<<20, 256<<20),
-		PulseBytes:        pulseBytes(limitBytes),
-		BatchBytesMax:     clamp(limitBytes/64, 2<<20, 16<<20),
-		DeliveryBytes:     clamp(limitBytes/16, 8<<20, 1<<30),
-		LowBytes:          low,
+		FlushAboveBytes:    flushAboveBytes(limitBytes),
+		MaxUnflushedBytes:  clamp(limitBytes/8, 32<<20, 1<<30),
+		PoolBytesMax:       clamp(limitBytes/64, 2<<20, 64<<20),
+		TxPageBytesMax:     clamp(limitBytes/16, 16<<20, 256<<20),
+		RenewSnapshotBytes: pulseBytes(limitBytes),
+		BatchBytesMax:      clamp(limitBytes/64, 2<<20, 16<<20),
+		DeliveryBytes:      clamp(limitBytes/16, 8<<20, 1<<30),
+		LowBytes:           low,
 	}
 }
 
@@ -51,8 +51,8 @@ func flushAboveBytes(limitBytes int64) int64 {
 	return max(clamp(limitBytes/32, 4<<20, 64<<20), clamp(limitBytes/64, 0, 256<<20))
 }
 
-// pulseBytes returns Profile.PulseBytes, which starts at 16 MiB and doubles as the memory limit
-// passes 1, 4, 16 and 64 GiB.
+// pulseBytes returns Profile.RenewSnapshotBytes, which starts at 16 MiB and doubles as the memory
+// limit passes 1, 4, 16 and 64 GiB.
 func pulseBytes(limitBytes int64) int64 {
 	switch {
 	case limitBytes < 1<<30:

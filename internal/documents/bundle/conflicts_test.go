@@ -34,7 +34,7 @@ func parseVector(t rapid.TB, text string) changevector.Vector {
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
+		m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
 		m.open(t)
 		defer func() { _ = m.env.Close() }()
 		body, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users","@expires":"2030-01-01","@flags":"x"}}`))
@@ -155,9 +155,9 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 	})
 }
 
-// wantConflictSeenAsChange checks that a document in conflict does not pass for a missing one. Both
-// checks that validate an earlier read must report a change: Matches with docstore.Missing, and
-// PrefixChanged. versions holds the change vectors of the conflicting versions.
+// wantConflictSeenAsChange checks that a document in conflict is not mistaken for a missing one.
+// Both checks that validate an earlier read must report a change: Matches with docstore.Missing,
+// and PrefixChanged. versions holds the change vectors of the conflicting versions.
 func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, versions []string) {
 	t.Helper()
 	var all changevector.Vector
@@ -177,10 +177,10 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 // conflicting version from another replica, and the put of the third resolves the conflict.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
-		m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
+		m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 		m.open(t)
 		if disabled {
-			m.store.SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
+			m.store.SetConflictRevisionPolicy(&docstore.RevisionPolicy{Disabled: true})
 		}
 		m.update(t, func(tx *storage.WriteTx) error {
 			for i, text := range []string{`{"n":1}`, `{"n":2}`, `{"n":3}`} {
@@ -226,7 +226,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 // A document in conflict keeps its extension lists when the local version, which had the counter,
 // is superseded by another conflicting version.
 func TestAddConflict_KeepsExtensionLists(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: true}
+	m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: true}
 	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {
@@ -267,7 +267,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 // round, "" is a deleted version. Only the versions at indexes 1, 3 and 4 are written: the first
 // delete finds no document, and the others are repeats.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
+	m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 	m.open(t)
 	version := func(text string) docstore.Version {
 		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: m.now}, Deleted: text == ""}
@@ -320,7 +320,7 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 // those deletes spell the ID in another casing, so the IDs in the result show which version was
 // chosen.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
-	m := &counterModel{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
+	m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {

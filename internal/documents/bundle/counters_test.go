@@ -23,9 +23,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// counterModel pairs a store with its expected contents: the counters of each document, and of each
+// storeFixture pairs a store with its expected contents: the counters of each document, and of each
 // of its revisions, oldest first. The tests in conflicts_test.go use only its store.
-type counterModel struct {
+type storeFixture struct {
 	disk          *memfs.FS
 	env           *storage.Env
 	store         *bundle.Store
@@ -35,7 +35,7 @@ type counterModel struct {
 	revisions     map[string][]map[string]int64
 }
 
-func (m *counterModel) open(t rapid.TB) {
+func (m *storeFixture) open(t rapid.TB) {
 	t.Helper()
 	var err error
 	m.env, err = storage.Open(storage.Options{
@@ -53,14 +53,14 @@ func (m *counterModel) open(t rapid.TB) {
 	}
 }
 
-func (m *counterModel) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
+func (m *storeFixture) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	if err := m.env.Update(fn); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (m *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
+func (m *storeFixture) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 	t.Helper()
 	if err := m.env.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {
 		t.Fatal(err)
@@ -69,13 +69,13 @@ func (m *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 
 // addRevision updates the model after a write of the document, which creates a revision if
 // revisions are enabled.
-func (m *counterModel) addRevision(id string) {
+func (m *storeFixture) addRevision(id string) {
 	if m.withRevisions {
 		m.revisions[id] = append(m.revisions[id], maps.Clone(m.documents[id]))
 	}
 }
 
-func (m *counterModel) put(t *rapid.T) {
+func (m *storeFixture) put(t *rapid.T) {
 	id := drawID(t)
 	m.update(t, func(tx *storage.WriteTx) error {
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
@@ -90,7 +90,7 @@ func (m *counterModel) put(t *rapid.T) {
 	m.addRevision(id)
 }
 
-func (m *counterModel) delete(t *rapid.T) {
+func (m *storeFixture) delete(t *rapid.T) {
 	id := drawID(t)
 	m.update(t, func(tx *storage.WriteTx) error {
 		_, _, err := m.store.Delete(tx, id, docstore.Any())
@@ -104,7 +104,7 @@ func (m *counterModel) delete(t *rapid.T) {
 
 // change applies random operations to the counters of a document. It checks their outcomes, their
 // change events, and that the document is written only if the set of counter names changes.
-func (m *counterModel) change(t *rapid.T) {
+func (m *storeFixture) change(t *rapid.T) {
 	id := drawID(t)
 	ops := rapid.SliceOfN(rapid.Custom(drawOp), 1, 6).Draw(t, "ops")
 	var events []changes.Change
@@ -200,7 +200,7 @@ func drawOp(t *rapid.T) counter.Op {
 }
 
 // check compares all documents and revisions with the model.
-func (m *counterModel) check(t *rapid.T) {
+func (m *storeFixture) check(t *rapid.T) {
 	m.view(t, func(tx *storage.ReadTx) {
 		for err := range m.store.Check(tx) {
 			t.Fatal(err)
@@ -265,7 +265,7 @@ func unmarshalJSON(t *rapid.T, text []byte, dst any) {
 func TestCounters_MatchModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		m := &counterModel{
+		m := &storeFixture{
 			disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),
 			documents: map[string]map[string]int64{}, revisions: map[string][]map[string]int64{},
 		}

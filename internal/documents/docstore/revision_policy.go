@@ -36,10 +36,10 @@ type RevisionPolicies struct {
 // revisions. The caller must not modify p afterwards.
 func (s *Store) SetRevisionPolicies(p *RevisionPolicies) { s.revisionPolicies.Store(p) }
 
-// SetConflictPolicy sets the policy for the revisions that are saved from conflicts, starting with
-// the next resolution. nil selects the default, which saves all versions and keeps up to 1024 per
-// document.
-func (s *Store) SetConflictPolicy(p *RevisionPolicy) {
+// SetConflictRevisionPolicy sets the policy for the revisions that are saved from conflicts,
+// starting with the next resolution. nil selects the default, which saves all versions and keeps up
+// to 1024 per document.
+func (s *Store) SetConflictRevisionPolicy(p *RevisionPolicy) {
 	if p == nil {
 		keep := int64(conflictRevisionsKept)
 		p = &RevisionPolicy{Keep: &keep}

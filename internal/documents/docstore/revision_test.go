@@ -129,7 +129,7 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 func (m *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := m.documents[id]
 	if _, existed, err := m.store.Delete(tx, id, docstore.Any()); err != nil || existed != exists {
-		t.Fatalf("Delete(%q) = %v, %v, want no error, and true exactly if the model has the document", id, existed, err)
+		t.Fatalf("Delete(%q) = %v, %v, want no error, and true if and only if the model has the document", id, existed, err)
 	}
 	if !exists {
 		return

@@ -282,10 +282,10 @@ func (f ChangeFeed) PreviousRevision(tx storage.Tx, r *Document) (Document, bool
 	return Document{}, false, nil
 }
 
-// CountSteps counts the documents after the given etag, and the tombstones too if withRemoved is
+// CountChanges counts the documents after the given etag, and the tombstones too if withRemoved is
 // true. If revisions is true, it counts the revisions instead. It reads no rows, and may stop at
 // about limit.
-func (f ChangeFeed) CountSteps(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
+func (f ChangeFeed) CountChanges(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
 	tables := []*table.Table{f.store.documents}
 	if revisions {
 		tables[0] = f.store.revisions

@@ -71,7 +71,7 @@ func New(o Options) *Store {
 	}
 	s.epochs.resume(o.DatabaseID)
 	s.SetCompressionPolicy(nil)
-	s.SetConflictPolicy(nil)
+	s.SetConflictRevisionPolicy(nil)
 	return s
 }
 

@@ -11,24 +11,24 @@ import (
 type InvalidError struct {
 	rql.Pos        // position of the problem
 	What    string // description of the problem
-	Instead string // how to fix it; may be empty
+	Hint    string // how to fix it; may be empty
 }
 
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string {
-	instead := e.Instead
-	if instead != "" {
-		instead = "; " + instead
+	hint := e.Hint
+	if hint != "" {
+		hint = "; " + hint
 	}
-	return e.LineColumn() + ": " + e.What + instead
+	return e.LineColumn() + ": " + e.What + hint
 }
 
 // MessageAndHint returns the problem and the suggested fix, for callers that display them separately.
-func (e *InvalidError) MessageAndHint() (what, instead string) { return e.What, e.Instead }
+func (e *InvalidError) MessageAndHint() (what, hint string) { return e.What, e.Hint }
 
-// NotStringError returns the error for an argument v of a function that requires a string.
-func NotStringError(v rql.Value, function string) error {
+// NewNotStringError returns the error for an argument v of a function that requires a string.
+func NewNotStringError(v rql.Value, function string) error {
 	if p, ok := v.(*rql.Param); ok {
 		return &ParameterError{p.Pos, p.Name, "is not a string, which " + function + "() requires"}
 	}

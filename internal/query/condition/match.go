@@ -15,7 +15,7 @@ func (b *builder) match(c *rql.Match) predicate {
 	f := b.operand(c.Field)
 	value := b.value(c.Text)
 	if value.Kind() != jsondoc.String {
-		b.fail(NotStringError(c.Text, c.Func.String()))
+		b.fail(NewNotStringError(c.Text, c.Func.String()))
 	}
 	arg := value.Str()
 	if b.err != nil {

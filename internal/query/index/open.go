@@ -28,7 +28,7 @@ func (s *Set) storageOptions(dir string) storage.Options {
 		FS: s.opts.FS, Dir: path.Join(s.opts.Dir, dir), Logger: s.opts.Logger, Now: s.opts.Now,
 		Rand: rand.New(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())), Encryption: s.opts.Encryption,
 		JournalBytesMin: journalBytesMin, JournalBytesMax: journalBytesMax, FlushAboveBytes: flushAboveBytes, PoolBytesMax: poolBytesMax,
-		CompressAboveBytes: o.CompressAboveBytes, SyncEvery: o.SyncEvery, SlowIOAfter: o.SlowIOAfter, NoMapping: o.NoMapping,
+		CompressAboveBytes: o.CompressAboveBytes, SyncEvery: o.SyncEvery, SlowIOAfter: o.SlowIOAfter, NoMmap: o.NoMmap,
 		MaxUnflushedBytes: o.MaxUnflushedBytes, ManualFlush: o.ManualFlush,
 	}
 }

@@ -1,9 +1,9 @@
 package index
 
 import (
-"slices"
+	"slices"
 
-"github.com/rookerydb/rookery/internal/query/index/reduce"
+	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
 // Requirements describes what a query needs from an index when the server chooses the index: either
@@ -32,9 +32,9 @@ const (
 	WKT   // a location or shape, as a WKT string
 	Count // the number of documents in a group; has no path
 	Sum   // the sum of the numbers at Path in a group
-	Avg // their average
-	Min // the lowest number or string at Path in a group
-	Max // the highest
+	Avg   // their average
+	Min   // the lowest number or string at Path in a group
+	Max   // the highest
 )
 
 // AggregateKind returns the kind of field for an RQL function, or false if it is not an aggregate.

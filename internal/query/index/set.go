@@ -65,7 +65,7 @@ type StorageOptions struct {
 	CompressAboveBytes int
 	SyncEvery          time.Duration
 	SlowIOAfter        time.Duration
-	NoMapping          bool
+	NoMmap             bool
 	MaxUnflushedBytes  int64
 	ManualFlush        bool
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // alignScales returns the coefficients of a and b at a common scale. ok is false if that overflows,
-// or if one of them is not of kind decimal.
+// or if one of them is not of kind smallDecimal.
 func alignScales(a, b value) (x, y int64, scale int, ok bool) {
-	if a.kind != decimal || b.kind != decimal {
+	if a.kind != smallDecimal || b.kind != smallDecimal {
 		return 0, 0, 0, false
 	}
 	x, y, scale, ok = a.num, b.num, int(a.scale), true
@@ -60,11 +60,11 @@ func compareNumbers(a, b value) int {
 	return 0
 }
 
-// slowPath performs an operation whose operands or result do not fit kind decimal. It computes
+// slowPath performs an operation whose operands or result do not fit kind smallDecimal. It computes
 // exactly, or rounds like .NET's decimal. It uses float64 if an operand is a double, or if the
-// result is too large or too small for a decimal.
+// result is too large or too small for a dec.Decimal.
 func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), floatOp func(a, b float64) float64) value {
-	typ := max(a.typ, b.typ)
+	typ := max(a.typ, b.typ) // the C# type of the result; kind is only the representation
 	if typ != doubleType && a.kind != double && b.kind != double {
 		if d, ok := decimalOp(a.toDecimal(), b.toDecimal()); ok {
 			v := fromDecimal(d)
@@ -78,8 +78,8 @@ func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), 
 }
 
 // add returns a + b for two numbers. The fast path adds their coefficients x and y as int64 values,
-// and applies unless that overflows. Without an overflow, the sum is greater than x exactly if y is
-// positive.
+// and applies unless that overflows. Without an overflow, the sum is greater than x if and only if
+// y is positive.
 func add(a, b value) value {
 	if x, y, scale, ok := alignScales(a, b); ok {
 		if sum := x + y; (sum > x) == (y > 0) {
@@ -93,8 +93,8 @@ func add(a, b value) value {
 
 func negate(a value) value {
 	switch {
-	case a.kind == decimal && a.num != math.MinInt64:
-		return value{kind: decimal, typ: a.typ, num: -a.num, scale: a.scale}
+	case a.kind == smallDecimal && a.num != math.MinInt64:
+		return value{kind: smallDecimal, typ: a.typ, num: -a.num, scale: a.scale}
 	case a.kind == double:
 		v := doubleValue(-a.float())
 		v.typ = a.typ
@@ -106,7 +106,7 @@ func negate(a value) value {
 }
 
 func multiply(a, b value) value {
-	if a.kind == decimal && b.kind == decimal && int(a.scale)+int(b.scale) <= scaleMax {
+	if a.kind == smallDecimal && b.kind == smallDecimal && int(a.scale)+int(b.scale) <= scaleMax {
 		if n, ok := mulInt64(a.num, b.num); ok {
 			v := decimalValue(n, int(a.scale)+int(b.scale))
 			v.typ = max(a.typ, b.typ)
@@ -120,7 +120,7 @@ func multiply(a, b value) value {
 // path excludes the divisor -1, for which the smallest int64 would overflow.
 func divide(a, b value) value {
 	if a.typ == integerType && b.typ == integerType {
-		if a.kind == decimal && b.kind == decimal && b.num != -1 {
+		if a.kind == smallDecimal && b.kind == smallDecimal && b.num != -1 {
 			return intValue(a.num / b.num)
 		}
 		return truncate(ratio(a, b))
@@ -194,8 +194,8 @@ func roundToPlaces(a value, places int, mode dec.Rounding) value {
 		if int(a.scale) <= places {
 			return a
 		}
-		if a.kind == decimal && places == 0 && mode == dec.ToZero {
-			return value{kind: decimal, typ: a.typ, num: a.num / powersOfTen[a.scale]}
+		if a.kind == smallDecimal && places == 0 && mode == dec.ToZero {
+			return value{kind: smallDecimal, typ: a.typ, num: a.num / powersOfTen[a.scale]}
 		}
 		if d, ok := a.toDecimal().Round(places, mode); ok {
 			v := fromDecimal(d)

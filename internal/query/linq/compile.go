@@ -154,7 +154,7 @@ func (c *compiler) index(n *indexNode) expr {
 			return metadata(call{run: r, off: n.offset(), args: []value{v}})
 		case i.kind == text:
 			return lookupField(v, i.text)
-		case i.kind != decimal || i.scale != 0:
+		case i.kind != smallDecimal || i.scale != 0:
 			return r.fail(n.offset(), "%s cannot be an index", i.kind)
 		case v.kind == text:
 			return charAt(v.text, i.num)

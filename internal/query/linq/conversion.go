@@ -41,7 +41,7 @@ func lookupConversion(typ string) (conversion, bool) {
 // strings.
 func toNumber(v value) (value, bool) {
 	switch v.kind {
-	case decimal, wideDecimal, double:
+	case smallDecimal, wideDecimal, double:
 		return v, true
 	case boolean:
 		return intValue(v.num), true

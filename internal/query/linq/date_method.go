@@ -74,7 +74,7 @@ func (c call) addUnits(unit int64) value {
 	if !ok {
 		return value{}
 	}
-	if delta.kind != decimal || magnitude(delta.num) > dateTicksMax {
+	if delta.kind != smallDecimal || magnitude(delta.num) > dateTicksMax {
 		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
 	if unit != ticksPerDay || delta.num%ticksPerDay != 0 {

@@ -106,7 +106,7 @@ func appendJSON(dst []byte, v value) []byte {
 			return append(dst, "true"...)
 		}
 		return append(dst, "false"...)
-	case decimal, wideDecimal, double:
+	case smallDecimal, wideDecimal, double:
 		return appendNumber(dst, v)
 	case text:
 		return jsondoc.AppendString(dst, v.text)

@@ -38,7 +38,7 @@ func format(v value, layout string) (string, bool) {
 			return "True", true
 		}
 		return "False", true
-	case decimal, wideDecimal, double:
+	case smallDecimal, wideDecimal, double:
 		if layout == "" {
 			return string(appendNumber(nil, v)), true
 		}

@@ -147,7 +147,7 @@ func appendEqualityKey(dst []byte, v value) []byte {
 	switch v.kind {
 	case missing, null:
 		return append(dst, "null"...)
-	case decimal, wideDecimal, double:
+	case smallDecimal, wideDecimal, double:
 		return appendNumber(dst, v.withType(decimalType)) // 1e+20 and 100000000000000000000 are equal
 	case list, object:
 		dst = append(dst, v.kind.String()...)

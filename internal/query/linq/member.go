@@ -44,7 +44,7 @@ func member(v value, m memberName) value {
 		found, ok = dateMember(v, m.lower)
 	case timeOnly, timeSpan:
 		found, ok = spanOrTimeOfDayMember(v, m.lower)
-	case decimal:
+	case smallDecimal:
 		// An integer has the members of a time span, because a map stores a computed time span as
 		// ticks, and a reduce sees only that number.
 		found, ok = spanMember(value{kind: timeSpan, num: v.num}, m.lower)

@@ -10,12 +10,12 @@ import (
 
 // Numbers are exact within the range of .NET's decimal type, which dec.Decimal implements. A number
 // has one of three kinds (value.kind). Numbers of up to 18 digits, which is nearly all, have the
-// kind decimal, and longer ones have the kind wideDecimal. Anything beyond that range has the kind
-// double, and is a float64.
+// kind smallDecimal, and longer ones have the kind wideDecimal. Anything beyond that range has the
+// kind double, and is a float64.
 //
 // The kind is the representation, and is independent of the C# type (numberType): an int or a
-// double of C# usually has the kind decimal too. So 0.1 + 0.2 is 0.3 whatever the C# type. The type
-// only determines what happens to a result that cannot be represented exactly.
+// double of C# usually has the kind smallDecimal too. So 0.1 + 0.2 is 0.3 whatever the C# type. The
+// type only determines what happens to a result that cannot be represented exactly.
 
 // numberType is the C# type of a number. The result of an operation has the greater type of its
 // operands. The constants start at -1, so that the zero value is decimalType.
@@ -27,8 +27,8 @@ const (
 	doubleType                        // double, float: inexact results are float64
 )
 
-// scaleMax is the maximum number of fractional digits of kind decimal. It is also the number of
-// digits that always fit in an int64.
+// scaleMax is the maximum number of fractional digits of kind smallDecimal. It is also the number
+// of digits that always fit in an int64.
 const scaleMax = 18
 
 var powersOfTen = func() (p [scaleMax + 1]int64) {
@@ -88,26 +88,26 @@ func decimalValue(n int64, scale int) value {
 		n /= 10
 		scale--
 	}
-	return value{kind: decimal, num: n, scale: int8(scale)}
+	return value{kind: smallDecimal, num: n, scale: int8(scale)}
 }
 
 // intValue returns n as a C# integer.
-func intValue(n int64) value { return value{kind: decimal, typ: integerType, num: n} }
+func intValue(n int64) value { return value{kind: smallDecimal, typ: integerType, num: n} }
 
 func doubleValue(f float64) value {
 	return value{kind: double, typ: doubleType, num: int64(math.Float64bits(f))}
 }
 
-// fromDecimal returns d with kind decimal if it fits, and otherwise with kind wideDecimal.
+// fromDecimal returns d with kind smallDecimal if it fits, and otherwise with kind wideDecimal.
 func fromDecimal(d dec.Decimal) value {
 	if n, scale, ok := d.Int64(); ok && scale <= scaleMax {
-		return value{kind: decimal, num: n, scale: int8(scale)}
+		return value{kind: smallDecimal, num: n, scale: int8(scale)}
 	}
 	low, high, scale, negative := d.Parts()
 	return value{kind: wideDecimal, num: int64(low), high: high, scale: int8(scale), negative: negative}
 }
 
-// toDecimal converts v, which must have kind decimal or wideDecimal.
+// toDecimal converts v, which must have kind smallDecimal or wideDecimal.
 func (v value) toDecimal() dec.Decimal {
 	if v.kind == wideDecimal {
 		return dec.FromParts(uint64(v.num), v.high, uint8(v.scale), v.negative)
@@ -151,7 +151,7 @@ func (v value) float() float64 {
 
 // int truncates a number to an int64, saturating if it is out of range.
 func (v value) int() int64 {
-	if v = truncate(v); v.kind == decimal {
+	if v = truncate(v); v.kind == smallDecimal {
 		return v.num
 	}
 	if v.float() < 0 {

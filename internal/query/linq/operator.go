@@ -83,7 +83,7 @@ func (r *run) bitwiseOp(off int, op string, a, b value) value {
 	case op == "|" && (a.kind == text || b.kind == text):
 		// Flags such as StringSplitOptions are strings, and are combined into a list.
 		return listValue([]value{a, b})
-	case a.isNumber() && (a.kind != decimal || a.scale != 0) || b.isNumber() && (b.kind != decimal || b.scale != 0):
+	case a.isNumber() && (a.kind != smallDecimal || a.scale != 0) || b.isNumber() && (b.kind != smallDecimal || b.scale != 0):
 		return r.fail(off, "bitwise operators require integers")
 	}
 	return r.calculate(off, a, b, func(a, b value) value { return intValue(bitwise(op, a.num, b.num)) })

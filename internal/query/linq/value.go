@@ -12,19 +12,19 @@ import (
 type kind uint8
 
 const (
-	missing     kind = iota // a member that does not exist, and anything derived from it
-	null                    // an explicit null
-	boolean                 // num is 1 or 0
-	decimal                 // num / 10^scale, used for nearly all numbers; see number.go
-	wideDecimal             // a number with more digits: high and num form a 96-bit coefficient
-	double                  // num holds the bits of a float64
-	text                    // a string
-	date                    // num is in ticks since the year 1; see date.go
-	dateOnly                // like date, without a time
-	timeOnly                // num is in ticks since midnight
-	timeSpan                // num is in ticks
-	list                    // the items are in value.json or in value.parts
-	object                  // the fields are in value.json or in value.parts
+	missing      kind = iota // a member that does not exist, and anything derived from it
+	null                     // an explicit null
+	boolean                  // num is 1 or 0
+	smallDecimal             // num / 10^scale, used for nearly all numbers; see number.go
+	wideDecimal              // a number with more digits: high and num form a 96-bit coefficient
+	double                   // num holds the bits of a float64
+	text                     // a string
+	date                     // num is in ticks since the year 1; see date.go
+	dateOnly                 // like date, without a time
+	timeOnly                 // num is in ticks since midnight
+	timeSpan                 // num is in ticks
+	list                     // the items are in value.json or in value.parts
+	object                   // the fields are in value.json or in value.parts
 )
 
 func (k kind) String() string {
@@ -38,7 +38,7 @@ func (k kind) String() string {
 // never modified.
 type value struct {
 	kind kind
-	typ  numberType // for numbers
+	typ  numberType // for numbers: the type in C#, which is independent of the representation
 	// scale has a different use for each kind. For a number, it is the number of fractional digits.
 	// For a date, it is the kind of time zone: zoneUnknown, zoneUTC or zoneOffset. For a string, it
 	// is enumText if the string is the name of an enum constant, whose number is then in num.
@@ -117,8 +117,11 @@ func fromJSON(v jsondoc.Value) value {
 func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 // isNull reports whether v is null or missing.
-func (v value) isNull() bool   { return v.kind <= null }
-func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wideDecimal }
+func (v value) isNull() bool { return v.kind <= null }
+
+func (v value) isNumber() bool {
+	return v.kind == smallDecimal || v.kind == double || v.kind == wideDecimal
+}
 
 // isComputed reports whether v is a list or object that an expression has built, as opposed to one
 // that was read from JSON. Its elements are then in v.parts.items.

@@ -9,8 +9,8 @@ import (
 type signature uint8
 
 const (
-	noArgs signature = iota
-	optionalStar // count(*) is the same as count()
+	noArgs       signature = iota
+	optionalStar           // count(*) is the same as count()
 	optionalAlias
 	optionalValue
 	onePath
@@ -54,9 +54,9 @@ var (
 			{"key", noArgs},
 			{"count", optionalStar},
 			{"sum", onePath},
-{"avg", onePath},
-{"min", onePath},
-{"max", onePath},
+			{"avg", onePath},
+			{"min", onePath},
+			{"max", onePath},
 			{"cmpxchg", oneValue},
 			{"now", noArgs},
 			{"today", noArgs},
@@ -72,9 +72,9 @@ var (
 		{"custom", pathAndValue},
 		{"count", optionalStar},
 		{"sum", onePath},
-{"avg", onePath},
-{"min", onePath},
-{"max", onePath},
+		{"avg", onePath},
+		{"min", onePath},
+		{"max", onePath},
 		{"key", noArgs},
 		{"spatial.distance", distanceArgs},
 	}, defaultHint: "order by uses stored field values; compute other values in an index"}
@@ -84,9 +84,9 @@ var (
 			{"key", noArgs},
 			{"count", optionalStar},
 			{"sum", onePath},
-{"avg", onePath},
-{"min", onePath},
-{"max", onePath},
+			{"avg", onePath},
+			{"min", onePath},
+			{"max", onePath},
 			{"counter", counterArgs},
 			{"cmpxchg", oneValue},
 			{"suggest", suggestArgs},

@@ -1,5 +1,7 @@
 package rql
 
+import "slices"
+
 // Subscription is the parsed query of a subscription. Only Declarations, From, Where, Load, Select
 // and Include are set in its Query, and Where may contain ScriptTest nodes.
 type Subscription struct {

@@ -158,7 +158,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 // pages are read into memory and count toward that limit, as they do in encrypted databases.
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	o := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
-	o.NoMapping, o.TxPageBytesMax = true, 2<<20
+	o.NoMmap, o.TxPageBytesMax = true, 2<<20
 	fx := newFixtureWithOptions(t, o)
 	for batch := range 8 {
 		fx.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })

@@ -174,7 +174,7 @@ const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Fre
 func (s *Shop) DrawQuery(t *rapid.T) Query {
 	kinds := []func(*rapid.T) Query{
 		s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawTotalsQuery,
-s.drawFacetQuery, s.drawSpatialQuery,
+		s.drawFacetQuery, s.drawSpatialQuery,
 	}
 	if len(s.definitions) > 0 {
 		kinds = append(kinds, s.drawIndexQuery, s.drawIndexQuery, s.drawIndexQuery)

@@ -58,8 +58,8 @@ func requiredAccess(addr netip.Addr) Access {
 //
 // The lookup function resolves host names. Every address of a name must be permitted. A name that
 // cannot be resolved is treated as public, since it could later resolve to anything. The caller
-// must also check each bound address with CheckBound, because a name may resolve differently by
-// then.
+// must also check each bound address with CheckBoundAddress, because a name may resolve differently
+// by then.
 func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) error {
 	check := func(key string, list []Endpoint) error {
 		for _, e := range list {

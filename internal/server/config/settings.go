@@ -115,7 +115,7 @@ func storageSettings() []Setting {
 		{
 			Key: "Storage.ForceUsing32BitsPager", IfWrong: Local, Type: Bool, Default: "false",
 			Doc:   "Read data files without memory mapping, as required on 32-bit systems. Saves address space, but is slower.",
-			store: func(c *Config, v value) { c.Storage.NoMapping = v.flag },
+			store: func(c *Config, v value) { c.Storage.NoMmap = v.flag },
 		},
 		{
 			Key: "Storage.SlowIoInMs", IfWrong: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1,
@@ -250,7 +250,7 @@ type Storage struct {
 	CompressAboveBytes   int
 	SyncInterval         time.Duration
 	SlowIOThreshold      time.Duration
-	NoMapping            bool
+	NoMmap               bool
 	IgnoreInvalidJournal bool
 	RetainedBytesMax     int64
 }

@@ -10,11 +10,11 @@ type Backup struct {
 	TempDir string // if empty, inside the data directory
 	// directory that must contain all local backup folders; if empty, only operators may use local
 	// folders, anywhere
-	LocalRoot       string
-	Programs        []string // programs that backup definitions may run
-	BytesPerSecond  int64    // upload rate of each task; 0 means no limit
-	HeldLogBytesMax int64    // limit of the journals that a database retains for an unreachable backup target
-	ConcurrentMax   int      // backups and restore drills that run at a time; at least 1
+	LocalRoot             string
+	Programs              []string // programs that backup definitions may run
+	BytesPerSecond        int64    // upload rate of each task; 0 means no limit
+	BackupJournalBytesMax int64    // limit of the journals that a database retains for an unreachable backup target
+	ConcurrentMax         int      // backups and restore drills that run at a time; at least 1
 	// WarnAfter is the time without a successful restore drill that causes a warning; 0 disables
 	// it.
 	WarnAfter time.Duration
@@ -53,7 +53,7 @@ func backupSettings() []Setting {
 			Key: "Backup.HeldLogMaxInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "10240", Min: 1,
 			Max: math.MaxInt32, lenient: true,
 			Doc:   "Maximum size of the journals that a database keeps for an unreachable backup target. Above it, the continuous log gets a gap.",
-			store: func(c *Config, v value) { c.Backup.HeldLogBytesMax = v.scaled },
+			store: func(c *Config, v value) { c.Backup.BackupJournalBytesMax = v.scaled },
 		},
 		{
 			Key: "Backup.WarnAfterInHrs", IfWrong: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,

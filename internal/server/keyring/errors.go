@@ -107,16 +107,16 @@ func (*KeyExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *KeyExistsError) Error() string { return fmt.Sprintf("database %q already has a key", e.Name) }
 
-// WrongMasterError reports that a key was wrapped under a different master key.
-type WrongMasterError struct {
+// WrongMasterKeyError reports that a key was wrapped under a different master key.
+type WrongMasterKeyError struct {
 	Name       string
 	Configured [crypt.MasterIDBytes]byte   // ID of the configured master key
 	Required   [][crypt.MasterIDBytes]byte // IDs of the master keys that can unwrap the key
 }
 
-func (*WrongMasterError) Kind() fault.Kind { return fault.Forbidden }
+func (*WrongMasterKeyError) Kind() fault.Kind { return fault.Forbidden }
 
-func (e *WrongMasterError) Error() string {
+func (e *WrongMasterKeyError) Error() string {
 	want := make([]string, len(e.Required))
 	for i, id := range e.Required {
 		want[i] = hex.EncodeToString(id[:])
@@ -125,16 +125,16 @@ func (e *WrongMasterError) Error() string {
 		e.Name, strings.Join(want, " and "), hex.EncodeToString(e.Configured[:]))
 }
 
-// OtherDatabaseError reports a key file that belongs to a different database: an earlier one with
-// the same name, or one whose file was copied here.
-type OtherDatabaseError struct {
+// DatabaseMismatchError reports a key file that belongs to a different database: an earlier one
+// with the same name, or one whose file was copied here.
+type DatabaseMismatchError struct {
 	Name        string
 	Found, Want string // database IDs
 }
 
-func (*OtherDatabaseError) Kind() fault.Kind { return fault.Conflict }
+func (*DatabaseMismatchError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *OtherDatabaseError) Error() string {
+func (e *DatabaseMismatchError) Error() string {
 	return fmt.Sprintf("the key file of database %q belongs to database ID %s, not %s: to use its data, print the key "+
 		"(rookery key print) and store it again (rookery key store --replace); if not, remove the directory", e.Name, e.Found, e.Want)
 }

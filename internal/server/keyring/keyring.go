@@ -74,7 +74,7 @@ func (k *Keyring) Replace(ctx context.Context, db Database, key *[crypt.KeyBytes
 // Load returns the key of db, which the caller owns as with Create. If the key was stored before
 // the database existed, Load binds it to db.ID.
 //
-// The error is a *KeyMissingError, *SourceError, *WrongMasterError, *OtherDatabaseError,
+// The error is a *KeyMissingError, *SourceError, *WrongMasterKeyError, *DatabaseMismatchError,
 // *KeyFileError, *NewerFormatError or an I/O error.
 func (k *Keyring) Load(ctx context.Context, db Database) (*secret.Sealed, error) {
 	key := new([crypt.KeyBytes]byte)
@@ -129,7 +129,7 @@ func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m 
 	case file.databaseID == [idBytes]byte{}:
 		return k.write(db, id, key, m)
 	default:
-		return &OtherDatabaseError{Name: db.Name, Found: formatID(file.databaseID), Want: db.ID}
+		return &DatabaseMismatchError{Name: db.Name, Found: formatID(file.databaseID), Want: db.ID}
 	}
 }
 
@@ -167,7 +167,7 @@ func (k *Keyring) read(db Database) (*keyFile, error) {
 func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) error {
 	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.masterID == m.id })
 	if i < 0 {
-		wrongMaster := &WrongMasterError{Name: db.Name, Configured: m.id}
+		wrongMaster := &WrongMasterKeyError{Name: db.Name, Configured: m.id}
 		for _, s := range f.slots {
 			wrongMaster.Required = append(wrongMaster.Required, s.masterID)
 		}

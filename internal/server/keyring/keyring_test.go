@@ -51,8 +51,8 @@ func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
 	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// From now on, the key is bound to that database.
 	_, err := loadKey(t, k, database("a", idB))
-	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
-	other, _ := errors.AsType[*keyring.OtherDatabaseError](err)
+	wantError[*keyring.DatabaseMismatchError](t, err, fault.Conflict)
+	other, _ := errors.AsType[*keyring.DatabaseMismatchError](err)
 	if other.Found != idA || other.Want != idB {
 		t.Errorf("error = %+v, want Found to be the value in the key file", other)
 	}
@@ -85,8 +85,8 @@ func TestLoad_RejectsWrongMasterKey(t *testing.T) {
 
 	k := openKeyring(t, textOptions(disk, wrong))
 	_, err := loadKey(t, k, database("a", idA))
-	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
-	wrongMaster, _ := errors.AsType[*keyring.WrongMasterError](err)
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Forbidden)
+	wrongMaster, _ := errors.AsType[*keyring.WrongMasterKeyError](err)
 	if len(wrongMaster.Required) != 1 || wrongMaster.Configured == wrongMaster.Required[0] || !strings.Contains(err.Error(), `"a"`) {
 		t.Errorf("error = %v, want it to name database a and one other master key", err)
 	}
@@ -230,7 +230,7 @@ func TestKeyring_CreatesAndLoadsDuringRotation(t *testing.T) {
 	wg.Wait()
 }
 
-func TestLoad_ReturnsOrdinaryErrorForCanceledContext(t *testing.T) {
+func TestLoad_CanceledContextIsNotInternalError(t *testing.T) {
 	k := openKeyring(t, fileOptions(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -59,7 +59,7 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 	opts := fileOptions(disk)
 	opts.Master = keyring.MasterSource{Text: strings.TrimSpace(string(old))}
 	_, err := loadKey(t, openKeyring(t, opts), database("a", idA))
-	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Forbidden)
 	if n := len(readFile(t, disk, "data/Databases/a/key")); n != 112 {
 		t.Errorf("key file has %d bytes after Rotate, want 112 (one slot)", n)
 	}
@@ -146,7 +146,7 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
 	_, err := loadKey(t, openKeyring(t, textOptions(disk, next)), database("a", idA))
-	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Forbidden)
 
 	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	wantKeys(t, withNewMaster, keys)
 	for _, unusable := range []*[32]byte{old, third} {
 		_, err := loadKey(t, openKeyring(t, textOptions(disk, unusable)), database("b", idA))
-		wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
+		wantError[*keyring.WrongMasterKeyError](t, err, fault.Forbidden)
 	}
 }
 
@@ -176,8 +176,8 @@ func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	}
 	writeFile(t, disk, "data/Databases/b/key", backup) // restored from an earlier backup
 	_, err := openKeyring(t, textOptions(disk, next)).DropOtherMasterKeys(t.Context())
-	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
-	if wrongMaster, _ := errors.AsType[*keyring.WrongMasterError](err); wrongMaster.Name != "b" {
+	wantError[*keyring.WrongMasterKeyError](t, err, fault.Forbidden)
+	if wrongMaster, _ := errors.AsType[*keyring.WrongMasterKeyError](err); wrongMaster.Name != "b" {
 		t.Errorf("error = %+v, want Name b", wrongMaster)
 	}
 	wantKeys(t, openKeyring(t, textOptions(disk, old)), keys)

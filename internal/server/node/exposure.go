@@ -20,7 +20,7 @@ const exposureWarnInterval = time.Hour
 func (n *Node) checkExposure(o Options) error {
 	var exposed []config.BoundAddress
 	for _, addr := range plainAddresses(o, n.nodeListener) {
-		if err := o.Config.CheckBound(addr); err != nil {
+		if err := o.Config.CheckBoundAddress(addr); err != nil {
 			return err
 		}
 		if addr.Exposure() > config.AccessLocal || o.Config.Secured() {

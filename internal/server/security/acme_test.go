@@ -28,8 +28,8 @@ import (
 )
 
 // testCluster is three nodes that share a cluster key and a clock. Their services are not created
-// by Open: only the part that manages server certificates (openServing) is initialized. In place of
-// a node certificate, each service has the cluster's CA in nodeCert, so tests can issue
+// by Open: only the part that manages server certificates (loadServingCerts) is initialized. In
+// place of a node certificate, each service has the cluster's CA in nodeCert, so tests can issue
 // certificates with it.
 type testCluster struct {
 	t        *testing.T
@@ -68,7 +68,7 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 		s.clusterKey.Store(key)
 		s.nodeCert.Store(ca)
 		s.authorities.kind = "authority"
-		c.must(s.openServing(t.Context()))
+		c.must(s.loadServingCerts(t.Context()))
 		c.nodes, c.stopNode = append(c.nodes, s), append(c.stopNode, sync.OnceFunc(func() { _, _ = member.Close(), port.Close(); ticks.Stop() }))
 		t.Cleanup(c.stopNode[i])
 	}
@@ -92,7 +92,7 @@ func (c *testCluster) must(err error) {
 func (c *testCluster) run(i int) (kill func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var wg sync.WaitGroup
-	wg.Go(func() { c.nodes[i].runServing(ctx) })
+	wg.Go(func() { c.nodes[i].maintainServingCerts(ctx) })
 	kill = func() { c.stopNode[i](); cancel(); wg.Wait() }
 	c.t.Cleanup(kill)
 	return kill
@@ -210,7 +210,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	c.must(err)
 	lateNode := &Service{opts: c.nodes[0].opts} // a node that has never seen the upload
 	lateNode.opts.FS = memfs.New()
-	c.must(lateNode.openServing(t.Context()))
+	c.must(lateNode.loadServingCerts(t.Context()))
 	if got, err := lateNode.chooseServerCert(lateNode.state(), newer); got != newer {
 		t.Errorf("chooseServerCert did not prefer the newer configured certificate to an old upload (error: %v)", err)
 	}

@@ -139,7 +139,7 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 	return marker, nil
 }
 
-// renewIfDue runs Renew.Exec once per programInterval if this node is the leader, and uploads the
+// renewIfDue runs Renew.Exec once per execInterval if this node is the leader, and uploads the
 // certificate that the program prints. Unless the current certificate is from ACME, the printed one
 // only replaces it if it expires later, so that outdated output cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
@@ -149,7 +149,7 @@ func (s *Service) renewIfDue(ctx context.Context) error {
 		// key, and nothing to renew.
 		return nil
 	}
-	replacement.renewExecAt = now.Add(programInterval)
+	replacement.renewExecAt = now.Add(execInterval)
 	data, err := runProgram(ctx, renewProgram, "RenewCertificate", certificateBytesMax)
 	if err != nil || len(data) == 0 {
 		return err
@@ -168,9 +168,9 @@ func (s *Service) renewIfDue(ctx context.Context) error {
 	return s.storeUpload(ctx, "", pair)
 }
 
-// announceReplacement passes an uploaded certificate to Change.Exec. Later calls retry until the
+// runChangeExec passes an uploaded certificate to Change.Exec. Later calls retry until the
 // program succeeds.
-func (s *Service) announceReplacement(ctx context.Context) error {
+func (s *Service) runChangeExec(ctx context.Context) error {
 	replacement, pair := &s.serving.replacement, s.currentCerts().uploaded
 	if pair == nil || s.opts.Now().Before(replacement.changeExecAt) {
 		return nil

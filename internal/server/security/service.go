@@ -79,7 +79,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s.authorities.kind, s.admissions.kind, s.joinTokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
-	for _, step := range []func(context.Context) error{s.openServing, s.openNode, s.startServing} {
+	for _, step := range []func(context.Context) error{s.loadServingCerts, s.openNode, s.startServing} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
 		}
@@ -118,7 +118,7 @@ func (s *Service) CreatedAuthority() bool { return s.createdAuthority }
 func (s *Service) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.runServing(ctx) })
+	wg.Go(func() { s.maintainServingCerts(ctx) })
 	wg.Go(func() { s.maintainNodeCert(ctx) })
 	recheck := time.NewTicker(recheckInterval)
 	defer recheck.Stop()

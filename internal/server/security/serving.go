@@ -25,10 +25,10 @@ const (
 	// retryInterval is the delay before the next attempt after loading the certificate file or
 	// running an external program has failed.
 	retryInterval = time.Minute
-	// programInterval is how often the external programs that load and renew the server certificate
+	// execInterval is how often the external programs that load and renew the server certificate
 	// run. They are named by the settings Security.Certificate.Load.Exec and
 	// Security.Certificate.Renew.Exec. It is also how often an expiring certificate is logged.
-	programInterval = time.Hour
+	execInterval = time.Hour
 	// warnBeforeMax limits how long before a certificate's expiration the warnings start. Without
 	// it, checkExpiry would warn about a long-lived certificate for months.
 	warnBeforeMax = 30 * 24 * time.Hour
@@ -143,15 +143,15 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 // came from, for the error message.
 func checkValidityPeriod(c *x509.Certificate, now time.Time, location string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", location,
+		return errcode.NotCurrent.Errorf("the certificate in %s has expired or is not yet valid: it is valid from %s to %s", location,
 			c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return nil
 }
 
-// openServing loads the certificates that the settings refer to. It needs neither the cluster key
-// nor a secured cluster, and writes nothing.
-func (s *Service) openServing(ctx context.Context) error {
+// loadServingCerts loads the certificates that the settings refer to. It needs neither the cluster
+// key nor a secured cluster, and writes nothing.
+func (s *Service) loadServingCerts(ctx context.Context) error {
 	s.serving.replacement.records.kind = "server certificate"
 	if err := s.openACME(); err != nil {
 		return err
@@ -162,10 +162,10 @@ func (s *Service) openServing(ctx context.Context) error {
 	return s.reload(ctx, true)
 }
 
-// runServing keeps the server certificates up to date until ctx is canceled. External programs and
-// CAs may be slow, so each periodic task has its own goroutine. A slow task thus cannot delay the
-// switch to a newly uploaded certificate.
-func (s *Service) runServing(ctx context.Context) {
+// maintainServingCerts keeps the server certificates up to date until ctx is canceled. External
+// programs and CAs may be slow, so each periodic task has its own goroutine. A slow task thus
+// cannot delay the switch to a newly uploaded certificate.
+func (s *Service) maintainServingCerts(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	settings := &s.opts.Config.Certificates
@@ -173,18 +173,18 @@ func (s *Service) runServing(ctx context.Context) {
 		wg.Go(func() { s.runPeriodically(ctx, interval, task, step) })
 	}
 	startPeriodic(pollInterval, "read the certificates of the cluster", s.updateServingCerts)
-	startPeriodic(programInterval, "check the certificates for expiration", s.checkExpiry)
+	startPeriodic(execInterval, "check the certificates for expiration", s.checkExpiry)
 	if settings.Path != "" {
 		startPeriodic(pollInterval, "reload the certificate file", s.reloadIfChanged)
 	}
 	if settings.Load.Path != "" {
-		startPeriodic(programInterval, "run Load.Exec", s.Refresh)
+		startPeriodic(execInterval, "run Load.Exec", s.Refresh)
 	}
 	if settings.Renew.Path != "" {
 		startPeriodic(pollInterval, "run Renew.Exec", s.renewIfDue)
 	}
 	if settings.Change.Path != "" {
-		startPeriodic(pollInterval, "run Change.Exec", s.announceReplacement)
+		startPeriodic(pollInterval, "run Change.Exec", s.runChangeExec)
 	}
 	if settings.ACME.Enabled {
 		wg.Go(func() { s.runACME(ctx) })
@@ -204,7 +204,7 @@ func (s *Service) runPeriodically(ctx context.Context, interval time.Duration, t
 		case <-ctx.Done():
 			return
 		}
-		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != lastErr || time.Since(loggedAt) >= programInterval/2) {
+		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != lastErr || time.Since(loggedAt) >= execInterval/2) {
 			lastErr, loggedAt = err.Error(), time.Now()
 			s.opts.Logger.Warn("problem with a server certificate", "task", task, "err", err)
 		}

@@ -17,9 +17,9 @@ type servingInputs struct {
 }
 
 // startServing calls updateServingCerts for Open, and ignores errors. A joining node cannot read
-// the cluster's certificates yet, and runServing retries.
+// the cluster's certificates yet, and maintainServingCerts retries.
 func (s *Service) startServing(ctx context.Context) error {
-	_ = s.updateServingCerts(ctx) // runServing logs the error if it persists
+	_ = s.updateServingCerts(ctx) // maintainServingCerts logs the error if it persists
 	return nil
 }
 

@@ -12,8 +12,9 @@ import (
 // decoderCache caches the decoders of committed dictionaries by ID. The map is copied on write, so
 // readers take no lock.
 //
-// When the cache is full, it evicts with the clock algorithm (Corbató, "A Paging Experiment with
-// the Multics System", 1968). An evicted decoder remains usable by callers that already have it.
+// When the cache is full, it evicts with the second-chance algorithm (Corbató, "A Paging Experiment
+// with the Multics System", 1968). An evicted decoder remains usable by callers that already have
+// it.
 type decoderCache struct {
 	byID atomic.Pointer[map[uint32]*cachedDecoder]
 	mu   sync.Mutex // held to replace the map

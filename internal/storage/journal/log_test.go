@@ -321,7 +321,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 			got, _, err := replay(testOptions(crashed), journal.Start{Position: journal.Position{Journal: 1}})
 			if err != nil {
 				if acked == 0 {
-					continue // the power cut came before the first journal file had its name
+					continue // the power cut came before the first journal file's directory entry was durable
 				}
 				t.Fatalf("power cut at disk operation %d, %v, %d records acknowledged: Replay = %v, want nil", i, mode, acked, err)
 			}

@@ -10,8 +10,8 @@ import (
 )
 
 // Walk is like Ascend, for long-running scans. Each time the bytes that it has read reach the
-// threshold tx.PulseBytes, it renews tx to the latest committed state, so that it retains neither
-// old pages nor journals. "" names the primary index.
+// threshold tx.RenewSnapshotBytes, it renews tx to the latest committed state, so that it retains
+// neither old pages nor journals. "" names the primary index.
 //
 // A row is therefore valid only until the next one is requested, and the caller must not hold on to
 // anything else from tx. A row that exists unchanged during the whole walk is yielded exactly once.
@@ -48,8 +48,8 @@ type walkSegment struct {
 	resumeKey []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
-// walk yields rows until their total size reaches tx.PulseBytes, or until the pages that tx holds
-// in memory (tx.PinnedBytes) do. It returns false if the whole Walk is finished.
+// walk yields rows until their total size reaches tx.RenewSnapshotBytes, or until the pages that tx
+// holds in memory (tx.PinnedBytes) do. It returns false if the whole Walk is finished.
 func (s *walkSegment) walk(tx *storage.ReadTx, startKey []byte) (more bool) {
 	for row, err := range s.table.Ascend(tx, s.index.Name, startKey) {
 		if err != nil {
@@ -57,7 +57,7 @@ func (s *walkSegment) walk(tx *storage.ReadTx, startKey []byte) (more bool) {
 			return false
 		}
 		s.bytes += int64(len(row.Bytes()))
-		exhausted := s.bytes >= tx.PulseBytes() || tx.PinnedBytes() >= tx.PulseBytes()
+		exhausted := s.bytes >= tx.RenewSnapshotBytes() || tx.PinnedBytes() >= tx.RenewSnapshotBytes()
 		if exhausted {
 			s.resumeKey = s.index.appendKey(nil, &row)
 		}

@@ -22,11 +22,11 @@ func newWalkTable() *table.Table {
 }
 
 // openWithPulseBytes opens an in-memory environment in which a Walk renews its transaction each
-// time it has read pulseBytes bytes (see storage.Options.PulseBytes).
+// time it has read pulseBytes bytes (see storage.Options.RenewSnapshotBytes).
 func openWithPulseBytes(t rapid.TB, pulseBytes int64) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
-	opts.PulseBytes = pulseBytes
+	opts.RenewSnapshotBytes = pulseBytes
 	return storagetest.NewEnvWith(t, opts)
 }
 
@@ -82,14 +82,15 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			t.Fatalf("Walk did not yield the unchanged rows %v", unseen)
 		}
 		if env.Stats().Tx > startTx+20 && tx.ID() == startTx && env.Stats().UsedPages > 0 {
-			// not an error, because the drawn PulseBytes may be too large to cause a renewal
+			// not an error, because the drawn RenewSnapshotBytes may be too large to cause a
+			// renewal
 			t.Log("the walk never renewed its transaction")
 		}
 	})
 }
 
-// With a small PulseBytes, the walk's snapshot keeps up with new commits, so it does not retain old
-// pages and journals. With a large one, the snapshot stays where it was.
+// With a small RenewSnapshotBytes, the walk's snapshot keeps up with new commits, so it does not
+// retain old pages and journals. With a large one, the snapshot stays where it was.
 func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 	for pulse, wantRenewed := range map[int64]bool{1 << 10: true, 1 << 30: false} {
 		env, rows := openWithPulseBytes(t, pulse), newWalkTable()
@@ -112,7 +113,7 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 		}
 		behind := env.Stats().Tx - tx.ID()
 		if renewed := tx.ID() > start; renewed != wantRenewed || renewed && behind > 20 {
-			t.Errorf("PulseBytes %d: renewed = %v, %d transactions behind; want a renewal only for the small value, and then at most 20 behind", pulse, renewed, behind)
+			t.Errorf("RenewSnapshotBytes %d: renewed = %v, %d transactions behind; want a renewal only for the small value, and then at most 20 behind", pulse, renewed, behind)
 		}
 		tx.Close()
 		env.MustClose(t)

@@ -153,9 +153,9 @@ func BenchmarkSnapshot(b *testing.B) {
 	b.ReportMetric(copyTime.Seconds()/b.Elapsed().Seconds(), "rate/copy")
 }
 
-// BenchmarkPutBesideSnapshot measures the put latency of one client, alternately during a snapshot
-// (the metric "p99-µs-beside") and for an equal time without one ("p99-µs-alone").
-func BenchmarkPutBesideSnapshot(b *testing.B) {
+// BenchmarkPutDuringSnapshot measures the put latency of one client, alternately during a snapshot
+// (the metric "p99-µs-during") and for an equal time without one ("p99-µs-alone").
+func BenchmarkPutDuringSnapshot(b *testing.B) {
 	db, _, snapshot := openOnDisk(b)
 	rng := rand.New(rand.NewPCG(3, 4))
 	putUntil := func(done <-chan time.Time) (took []time.Duration) {
@@ -187,6 +187,6 @@ func BenchmarkPutBesideSnapshot(b *testing.B) {
 		return float64(all[len(all)*99/100].Microseconds())
 	}
 	b.ReportMetric(p99(latenciesAlone), "p99-µs-alone")
-	b.ReportMetric(p99(latenciesDuring), "p99-µs-beside")
+	b.ReportMetric(p99(latenciesDuring), "p99-µs-during")
 	b.ReportMetric(snapshotTime.Seconds()/float64(b.N), "s/snapshot")
 }

@@ -265,11 +265,11 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 }
 
 // randomizeSettings chooses the task's configuration at random. Each limit is either large (a
-// HeldLogBytesMax of 0 is the default), or so small that the test reaches it, which causes gaps,
-// further base backups, or many parts.
+// BackupJournalBytesMax of 0 is the default), or so small that the test reaches it, which causes
+// gaps, further base backups, or many parts.
 func (fi *faultInjector) randomizeSettings() {
 	fi.config.Continuous = fi.rng.IntN(3) > 0
-	fi.storage.HeldLogBytesMax = []int64{128 << 10, 0}[fi.rng.IntN(2)]
+	fi.storage.BackupJournalBytesMax = []int64{128 << 10, 0}[fi.rng.IntN(2)]
 	fi.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[fi.rng.IntN(2)]
 	fi.tuning.partPages = []int{8, 64}[fi.rng.IntN(2)]
 	if fi.rng.IntN(2) == 0 {

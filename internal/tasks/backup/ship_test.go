@@ -153,14 +153,14 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 	}
 }
 
-// During an outage of the target, the test writes more than HeldLogBytesMax, so that the database
-// discards journals that were not shipped. Once the target is back, an incremental backup must
-// close the resulting gap.
+// During an outage of the target, the test writes more than BackupJournalBytesMax, so that the
+// database discards journals that were not shipped. Once the target is back, an incremental backup
+// must close the resulting gap.
 func TestShip_ReportsAndClosesAGap(t *testing.T) {
 	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
 		withFixture(t, 3, 1, func(f *fixture) {
-			f.storage.HeldLogBytesMax = 256 << 10
+			f.storage.BackupJournalBytesMax = 256 << 10
 			f.startShipping()
 			before := f.change(1)
 			f.wait(shipDeadline)

@@ -120,7 +120,7 @@ func TestList_RetriesAndDiscards(t *testing.T) {
 // One transaction changes at most 512 entries (writesMax). Sweep must remove the 600 entries of
 // task 7 and the single entry of task 8, but not the two user documents whose IDs only resemble
 // entry IDs.
-func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
+func TestList_HandlesMoreEntriesThanFitInOneTransaction(t *testing.T) {
 	db, l := openList(t)
 	var entries []deadletter.Entry
 	for i := range 600 {

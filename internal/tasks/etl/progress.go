@@ -22,9 +22,9 @@ type Progress []TransformProgress
 type TransformProgress struct {
 	Name string
 	Mark
-	// Loaded is the Sequence of the last checkpoint that the destination confirmed. If the
-	// destination later reports an earlier checkpoint, it has lost batches.
-	Loaded uint64 `json:",omitempty"`
+	// ConfirmedSequence is the Sequence of the last checkpoint that the destination confirmed. If
+	// the destination later reports an earlier checkpoint, it has lost batches.
+	ConfirmedSequence uint64 `json:"Loaded,omitempty"`
 
 	Guarantee load.Guarantee `json:",omitempty"`
 	Note      string         `json:",omitempty"` // the destination's note about its guarantee
@@ -32,10 +32,10 @@ type TransformProgress struct {
 	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform is backing off after a failure
 	Outage    bool           `json:",omitempty"` // an outage was reported to the event log
 	Paused    bool           `json:",omitempty"` // this transform paused the task, because of LastError
-	// Overdue is set if, since its last reset, the transform has lagged by more deletes than the
-	// database retains tombstones for. It may then have missed deletes.
-	Overdue   bool    `json:",omitempty"`
-	LastError Failure `json:",omitzero"`
+	// MayHaveMissedDeletes is set if, since its last reset, the transform has lagged by more
+	// deletes than the database retains tombstones for. It may then have missed deletes.
+	MayHaveMissedDeletes bool    `json:"Overdue,omitempty"`
+	LastError            Failure `json:",omitzero"`
 }
 
 // Failure is an error that stopped a transform.
@@ -133,7 +133,7 @@ func (p Progress) Reset(db *database.DB, transforms []etldef.Transform, from str
 			p = append(p, TransformProgress{Name: t.Name})
 		}
 		s := &p[p.index(t.Name)]
-		s.Mark, s.Loaded, s.Overdue, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, false, time.Time{}, time.Time{}
+		s.Mark, s.ConfirmedSequence, s.MayHaveMissedDeletes, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, false, time.Time{}, time.Time{}
 	}
 	return p, nil
 }

@@ -321,7 +321,7 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 		now := time.Now()
 		p = append(p, etl.TransformProgress{
 			Name: allQuotes[:etldef.TransformNameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.TruncateMessage(allQuotes), RanAt: now,
-			NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true,
+			NextTry: now, ConfirmedSequence: 1 << 60, Outage: true, Paused: true, MayHaveMissedDeletes: true,
 			LastError: etl.Failure{At: now, Message: etl.TruncateMessage(allQuotes)},
 			Mark: etl.Mark{
 				Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax),

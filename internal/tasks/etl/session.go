@@ -21,7 +21,7 @@ type session struct {
 	// Used only by the loader.
 	sequence uint64 // the current Mark.Sequence
 	// Sequence of the last checkpoint that the destination confirmed; saved as
-	// TransformProgress.Loaded
+	// TransformProgress.ConfirmedSequence
 	confirmedSequence uint64
 	deadLetterCounter deadletter.Counter
 	deadLettersLeft   int // at least this many more dead letters fit below the limit; at 0 they are counted again
@@ -71,14 +71,14 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 	return nil
 }
 
-// recordMissedDeletes sets TransformProgress.Overdue if the transform may have missed deletes. The
-// replica records that fact too, but only under the transform's bookmark in the feed (see package
-// feed). That bookmark changes after a takeover or a change of collections, and the fact would then
-// be lost.
+// recordMissedDeletes sets TransformProgress.MayHaveMissedDeletes if the transform may have missed
+// deletes. The replica records that fact too, but only under the transform's bookmark in the feed
+// (see package feed). That bookmark changes after a takeover or a change of collections, and the
+// fact would then be lost.
 func (w *worker) recordMissedDeletes() error {
 	retention, err := feed.ReadRetention(w.options.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.transformProgress(w.pipe.name).Position})
 	if retention.MayMissDeletes {
-		w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.Overdue = true })
+		w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.MayHaveMissedDeletes = true })
 	}
 	return err
 }
@@ -118,15 +118,15 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 // that the destination has stored. It also sets s.confirmedSequence.
 //
 // If the destination's mark is older than the last one that the destination confirmed
-// (saved.Loaded), the destination has lost batches, as it may after a failover to a standby. They
-// are then sent again. A destination that has no mark with the current Mark.Epoch is assumed to
-// have lost nothing.
+// (saved.ConfirmedSequence), the destination has lost batches, as it may after a failover to a
+// standby. They are then sent again. A destination that has no mark with the current Mark.Epoch is
+// assumed to have lost nothing.
 func (s *session) chooseMark(saved TransformProgress, atDestination Mark) (_ Mark, err error) {
-	s.confirmedSequence = cmp.Or(atDestination.Sequence, saved.Loaded)
+	s.confirmedSequence = cmp.Or(atDestination.Sequence, saved.ConfirmedSequence)
 	switch {
-	case s.confirmedSequence < saved.Loaded:
+	case s.confirmedSequence < saved.ConfirmedSequence:
 		s.options.OnEvent(Event{
-			Text: fmt.Sprintf("ETL task %s is resending what %s has lost, except for deletes whose tombstones were purged",
+			Text: fmt.Sprintf("ETL task %s is resending the changes that %s has lost, except for deletes whose tombstones were purged",
 				s.task.Definition.Name, s.task.Connection.Name),
 		})
 		atDestination.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
@@ -177,7 +177,7 @@ func (s *session) advance(documents int) error {
 		return err
 	}
 	s.updateProgress(s.pipe.name, func(progress *TransformProgress) {
-		progress.Position, progress.Sequence, progress.Loaded, progress.Processed = position, s.sequence, s.confirmedSequence, progress.Processed+int64(documents)
+		progress.Position, progress.Sequence, progress.ConfirmedSequence, progress.Processed = position, s.sequence, s.confirmedSequence, progress.Processed+int64(documents)
 	})
 	return nil
 }

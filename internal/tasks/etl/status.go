@@ -109,7 +109,7 @@ func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) 
 		return err
 	}
 	retention, err := feed.ReadRetention(r.options.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
-	if s.HeldTombstones = retention.Tombstones; retention.MayMissDeletes || s.Overdue {
+	if s.HeldTombstones = retention.Tombstones; retention.MayMissDeletes || s.MayHaveMissedDeletes {
 		s.Note = strings.TrimSpace(missedDeletesNote + " " + s.Note)
 	}
 	return err

@@ -127,7 +127,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				for id, d := range model {
 					due := !d.refresh.IsZero() && !d.refresh.After(n.Now())
 					if due != (before[id] != after[id]) {
-						t.Fatalf("%s has the refresh time %s; at %s its etag went from %d to %d, want a change exactly if it is due", id, d.refresh, n.Now(), before[id], after[id])
+						t.Fatalf("%s has the refresh time %s; at %s its etag went from %d to %d, want a change if and only if it is due", id, d.refresh, n.Now(), before[id], after[id])
 					}
 					if due {
 						model[id] = dates{expires: d.expires}

@@ -180,7 +180,7 @@ func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag
 // count counts the documents and deletes after an etag, up to about lagDocumentsMax per collection.
 func (s Source) count(tx storage.Tx, store *bundle.Store, after int64) (total int64, err error) {
 	for _, name := range s.collectionNames() {
-		n, err := store.ChangeFeed().CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
+		n, err := store.ChangeFeed().CountChanges(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
 		if err != nil {
 			return 0, err
 		}

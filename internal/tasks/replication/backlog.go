@@ -11,13 +11,13 @@ import (
 type Lag struct {
 	Items int64 // number of changes
 	Bytes int64 // their approximate size
-	// age of the oldest change; underestimated by up to the interval between calls of Measure
+	// age of the oldest change; underestimated by up to the interval between two samples
 	Duration time.Duration
 }
 
 // backlog holds samples of the database's last etag and bytes written, taken over time. It holds no
-// changes itself: the samples serve to estimate the size and age of the changes after any etag,
-// which another database still lacks.
+// changes itself. Given the last etag that another database has received, the samples estimate the
+// size and age of the changes that it lacks.
 type backlog struct{ samples []backlogSample }
 
 // backlogSample records how much had been written to the database at one time. The first sample of
@@ -25,8 +25,8 @@ type backlog struct{ samples []backlogSample }
 type backlogSample struct {
 	at   time.Time
 	etag int64 // the last etag
-	// bytes written since the database was opened; negative in the first sample if it was not empty
-	// then
+	// bytes written since the database was opened; negative in the first sample if the database
+	// already held data when it was opened
 	bytes int64
 }
 
@@ -87,7 +87,7 @@ func (s *Set) lagAfterLocked(etag int64) Lag {
 	if lag.Items >= epochGapMin {
 		lag.Items = 1 // fallback if the database is closing
 		_ = s.opts.DB.View(func(tx *storage.ReadTx) error {
-			count, err := s.opts.DB.Store().ChangeFeed().CountSteps(tx, "", true, false, etag, 0)
+			count, err := s.opts.DB.Store().ChangeFeed().CountChanges(tx, "", true, false, etag, 0)
 			lag.Items = max(1, count)
 			return err
 		})
@@ -118,8 +118,8 @@ func (s *Set) Measure() error {
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
 		initialBytes := db.Batches().Bytes
-		// The byte counter starts at zero when the database is opened. Place the empty database
-		// below zero by the size of the files, as an estimate of all earlier writes.
+		// The byte counter starts at zero when the database is opened. To account for earlier
+		// writes, subtract the size of the used pages from the count of the first sample.
 		if last > 0 {
 			initialBytes -= int64(db.StorageStats().UsedPages) * pageBytes
 		}

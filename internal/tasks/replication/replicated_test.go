@@ -18,7 +18,7 @@ func TestSet_ReplicatedTracksWhichReplicasHaveLocalWrites(t *testing.T) {
 			must(t, err)
 			etagOnOne, _, _ := a.set.Replicated()
 			if last, etagOnAll := stats.Documents.LastEtag, a.set.ReplicatedToAll(); etagOnOne >= last != byOne || etagOnAll >= last != byAll {
-				t.Errorf("last etag = %d, Replicated() = %d, ReplicatedToAll() = %d; want the first to reach the last etag exactly if byOne is set, and the second exactly if byAll is set", last, etagOnOne, etagOnAll)
+				t.Errorf("last etag = %d, Replicated() = %d, ReplicatedToAll() = %d; want the first to reach the last etag if and only if byOne is set, and the second if and only if byAll is set", last, etagOnOne, etagOnAll)
 			}
 		}
 		a.put(t, "docs/1", `{}`)

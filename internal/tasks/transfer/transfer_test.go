@@ -93,8 +93,8 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 // and the file still has every document.
 func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	tiertest.Medium(t)
-	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
-		if testing.Short() && o.NoMapping {
+	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMmap: true}} {
+		if testing.Short() && o.NoMmap {
 			continue
 		}
 		db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db1", o)

@@ -146,7 +146,7 @@
     {/if}
     <div class="title">
       <h1>{view?.title ?? "Not found"}</h1>
-      {#if narrowScreen.current && currentRoute.database}<p class="soft small">{currentRoute.database}</p>{/if}
+      {#if narrowScreen.current && currentRoute.database}<p class="muted small">{currentRoute.database}</p>{/if}
     </div>
     <button class="search" aria-label="Search" onclick={() => (searchMode = "everything")}>
       <Search size={14} /> <span>Search</span> <kbd>{formatShortcut("mod+k")}</kbd>
@@ -312,7 +312,7 @@
     border: 1px solid var(--line);
     border-radius: var(--radius);
     background: var(--page);
-    color: var(--soft);
+    color: var(--muted);
     cursor: pointer;
   }
   kbd {
@@ -382,7 +382,7 @@
     scrollbar-width: none;
     border-top: 1px solid var(--line);
     background: var(--surface);
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     white-space: nowrap;
   }

@@ -58,7 +58,7 @@
       </label>
       {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
       <p><button class="button main" disabled={busy || !key.trim()}>{busy ? "Signing in…" : "Sign in"}</button></p>
-      <p class="soft small">An operator creates keys on the Access page, or with <code>rookery api-key create</code>.</p>
+      <p class="muted small">An operator creates keys on the Access page, or with <code>rookery api-key create</code>.</p>
     </form>
 
     <section class="card">

@@ -3,7 +3,6 @@
 
 import type { Component } from "svelte";
 
-
 import { may, type Permission } from "./lib/session.svelte";
 
 export interface View {

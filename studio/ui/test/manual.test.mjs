@@ -28,7 +28,13 @@ test("the manual", async (t) => {
     await article.getByRole("link", { name: "guides", exact: true }).click();
     await assertAtHeading("First steps");
     const list = page.getByRole("navigation", { name: "Pages of the manual" });
-    assert.deepEqual((await list.locator("summary").allInnerTexts()).slice(0, 5), ["Start", "Develop", "Integrate", "Operate", "Reference"]);
+    assert.deepEqual((await list.locator("summary").allInnerTexts()).slice(0, 5), [
+      "Start",
+      "Develop",
+      "Integrate",
+      "Operate",
+      "Reference",
+    ]);
     await page.getByLabel("Search the manual").fill("RANSOMWARE credentials"); // in no heading
     await list.getByRole("link", { name: "Targets", exact: true }).first().waitFor();
     await assertAccessibleInBothThemes(page);
@@ -76,7 +82,8 @@ test("the manual", async (t) => {
   });
 
   await t.test("shows markup as text, and says when a page is missing", async () => {
-    const body = "# T\n\n<!-- hidden -->\n\n<img src=x onerror=alert(1)>\n\n[run](javascript:alert(1)) [up](../../README.md) `<b>` &lt;i&gt;";
+    const body =
+      "# T\n\n<!-- hidden -->\n\n<img src=x onerror=alert(1)>\n\n[run](javascript:alert(1)) [up](../../README.md) `<b>` &lt;i&gt;";
     // rql.md is the address that the page had in an earlier release.
     const page = await studio.page("#/manual?page=rql.md", {
       prepare: (page) => page.route("**/manual/develop/queries.md", (route) => route.fulfill({ body })),

@@ -28,7 +28,21 @@ const READER = [
 ];
 const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package", "Connection strings", "Definitions"];
-const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings", "Observer", "Events", "Audit log", "Certificate authority"];
+const OPERATOR = [
+  ...ADMIN,
+  "Memory",
+  "Traffic watch",
+  "Logs",
+  "Replicas",
+  "Cluster",
+  "Server backups",
+  "Access",
+  "Server settings",
+  "Observer",
+  "Events",
+  "Audit log",
+  "Certificate authority",
+];
 // USERS lists the users from the least to the most privileged. Each has a name, the permissions for
 // Studio.key, and the expected menu.
 const USERS = [

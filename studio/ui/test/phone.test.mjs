@@ -85,7 +85,7 @@ test("on a phone", async (t) => {
     }
   });
 
-  await t.test("no view scrolls sideways", async () => {
+  await t.test("no view scrolls scroll-x", async () => {
     const found = [];
     for (const view of VIEWS) {
       for (const query of view.path === "terms" ? QUERIES.terms : ["", ...(QUERIES[view.path] ?? [])]) {

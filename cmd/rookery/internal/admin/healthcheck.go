@@ -39,7 +39,7 @@ func newHealthcheckCommand() *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && (cmd.Flags().Changed("url") || database != "" || local) {
-				return cli.Usagef("name the server and the database once: as an argument, or with flags")
+				return cli.Usagef("specify the server and the database either as an argument or with flags, not both")
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
@@ -72,10 +72,10 @@ func newHealthcheckCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&server, "url", cli.ExampleURL, "server URL, if there is no argument")
-	cmd.Flags().StringVar(&database, "database", "", "also check this database, if there is no argument")
+	cmd.Flags().StringVar(&database, "database", "", "database to check; cannot be combined with a URL argument")
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "maximum time to wait")
 	cmd.Flags().BoolVar(&local, "local", false,
-		"find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
+		"read the server's address from the ROOKERY_* environment variables, and trust its certificate authority")
 	cmd.MarkFlagsMutuallyExclusive("local", "url")
 	cmd.MarkFlagsMutuallyExclusive("local", "database") // Checking a database needs credentials.
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/healthcheck", cmd)

@@ -16,8 +16,8 @@ const (
 	barWidth     = 30
 )
 
-// Progress shows the progress of long work: as a bar on a terminal, and otherwise as an occasional
-// line.
+// Progress shows the progress of a long-running operation: as a bar on a terminal, and otherwise as
+// an occasional line.
 type Progress struct {
 	w io.Writer
 	// Name is the label in front of the bar or percentage. The caller may change it between

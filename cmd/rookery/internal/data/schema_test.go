@@ -10,7 +10,7 @@ import (
 // The first three arguments of check are texts that the standard output, the standard error and the
 // command's error must contain; an empty wantErr means that the command must succeed. The standard
 // input and the command line follow.
-func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
+func TestSchema_FieldListAndQueryHints(t *testing.T) {
 	t.Parallel()
 	db := clitest.StartSample(t)
 	check := func(wantOut, wantStderr, wantErr, stdin string, args ...string) {
@@ -18,7 +18,7 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 		out, stderr, err := program.Run(t, stdin, args...)
 		if !strings.Contains(out, wantOut) || !strings.Contains(stderr, wantStderr) || (err == nil) != (wantErr == "") ||
 			err != nil && !strings.Contains(err.Error(), wantErr) {
-			t.Errorf("rookery %q: want the stdout, stderr and error given at this line; got error %v\nstdout: %s\nstderr: %s", args, err, out, stderr)
+			t.Errorf("rookery %q: stdout %q, stderr %q, error %v; want them to contain %q, %q and %q", args, out, stderr, err, wantOut, wantStderr, wantErr)
 		}
 		if strings.Contains(out, "hint") {
 			t.Errorf("rookery %q printed a hint to stdout, want hints only on stderr: %s", args, out)

@@ -31,7 +31,7 @@ func FuzzDecodeFlags(f *testing.F) {
 			return
 		}
 		if origin.IsZero() == docrow.HasAnyFlag(field, docrow.HasOrigin) || !bytes.HasSuffix(field, docrow.AppendOrigin(nil, origin)) {
-			t.Errorf("field %x has the origin %v; want an origin exactly if HasOrigin is set, encoded at the end of the field", field, origin)
+			t.Errorf("field %x has the origin %v; want an origin if and only if HasOrigin is set, encoded at the end of the field", field, origin)
 		}
 	})
 }

@@ -13,7 +13,7 @@ func (*FormatError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.What, e.Reason) }
 
-var errTerm = &FormatError{What: "term", Reason: "invalid encoding"}
+var errMalformedTerm = &FormatError{What: "term", Reason: "invalid encoding"}
 
 // RowError reports an entry of a document that cannot be indexed. Writer.Put then buffers no part
 // of that document. Writer.Flush also returns a RowError, with an empty ID, if the batch or the

@@ -47,7 +47,7 @@ func (r *sortedRun) next() bool {
 	}
 	text, ok := termText(r.buf, r.terms.term)
 	if !ok {
-		r.terms.err = errTerm
+		r.terms.err = errMalformedTerm
 		return false
 	}
 	r.text, r.blocks = text, r.terms.blocks

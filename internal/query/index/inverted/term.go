@@ -65,7 +65,7 @@ func appendStringTerm(dst, text []byte, exact bool) []byte {
 // two bytes: a zero byte, followed by any byte other than escapedZero.
 func cutTerm(terms []byte) (term, rest []byte, err error) {
 	if len(terms) == 0 {
-		return nil, nil, errTerm
+		return nil, nil, errMalformedTerm
 	}
 	switch terms[0] {
 	case markNull, markEmpty:
@@ -79,14 +79,14 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 			n = cellBytes
 		}
 		if len(terms) < n {
-			return nil, nil, errTerm
+			return nil, nil, errMalformedTerm
 		}
 		return terms[:n], terms[n:], nil
 	case markText, markShape:
 		for i := 1; ; {
 			zero := bytes.IndexByte(terms[i:], 0)
 			if zero < 0 || i+zero+1 == len(terms) {
-				return nil, nil, errTerm
+				return nil, nil, errMalformedTerm
 			}
 			i += zero + 2
 			if terms[i-1] != escapedZero {
@@ -94,7 +94,7 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 			}
 		}
 	}
-	return nil, nil, errTerm
+	return nil, nil, errMalformedTerm
 }
 
 // termText returns the text of a number or string term. ok is false for any other term. The text
@@ -127,8 +127,8 @@ func termNumber(term []byte) (n number, ok bool) {
 // isLong reports whether a term is too long to be stored whole in a key.
 func isLong(term []byte) bool { return len(term) > termBytesMax }
 
-// appendTruncated appends the form of a long term in keys: its first bytes and a hash of the whole
-// term.
+// appendTruncated appends a long term as it is stored in a key: its first bytes and a hash of the
+// whole term.
 func appendTruncated(dst, term []byte) []byte {
 	dst = append(dst, term[:termBytesMax]...)
 	hash := xxh3.Hash128(term).Bytes()

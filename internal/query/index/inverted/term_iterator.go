@@ -62,7 +62,7 @@ func (i *termIterator) next() bool {
 			break
 		}
 		if len(key) <= fieldBytes+blockBytes {
-			i.err = errTerm
+			i.err = errMalformedTerm
 			return false
 		}
 		end := len(key) - blockBytes

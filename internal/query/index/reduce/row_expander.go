@@ -13,16 +13,16 @@ import (
 // like the variables of nested loops. A segment that names an array is bound to each item in turn.
 // Every combination of bound values is one row.
 type rowExpander struct {
-	keys []Key
-	segments    []pathSegment   // the path segments of all keys, parents first
-	keySources []valueSource
+	keys         []Key
+	segments     []pathSegment // the path segments of all keys, parents first
+	keySources   []valueSource
 	fieldSources []valueSource // the aggregated fields
-	emit func(encodedKey []byte) error
+	emit         func(encodedKey []byte) error
 
 	boundValues []jsondoc.Value // the document, followed by the current value of each segment
-	meta       jsondoc.Value // the metadata of the document
-	rowCount int
-	encodedKey []byte
+	meta        jsondoc.Value   // the metadata of the document
+	rowCount    int
+	encodedKey  []byte
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
@@ -123,7 +123,7 @@ func (e *rowExpander) expand(i int) error {
 		return err
 	}
 	e.boundValues[i+1] = jsondoc.Value{}
-	return e.expand(i+1)
+	return e.expand(i + 1)
 }
 
 // bindEach binds segment i to v, or to each of its items in turn, and expands the remaining
@@ -131,7 +131,7 @@ func (e *rowExpander) expand(i int) error {
 func (e *rowExpander) bindEach(i int, v jsondoc.Value) (found bool, err error) {
 	if v.Kind() != jsondoc.Array {
 		e.boundValues[i+1] = v
-		return true, e.expand(i+1)
+		return true, e.expand(i + 1)
 	}
 	for item := range v.Items() {
 		itemFound, err := e.bindEach(i, item)
@@ -171,4 +171,3 @@ func appendWholeArrayKey(dst []byte, doc jsondoc.Value, path string) []byte {
 	doc.Walk(path, func(v jsondoc.Value) bool { dst = AppendKey(dst, v); return true })
 	return dst
 }
-

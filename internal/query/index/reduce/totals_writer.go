@@ -10,7 +10,7 @@ import (
 // TotalsWriter maintains Totals over documents.
 type TotalsWriter struct {
 	Writer
-	totals totalsAggregator
+	totals   totalsAggregator
 	expander *rowExpander
 }
 

@@ -128,7 +128,7 @@ func TestTimeSeries_AcceptsWritesToRollups(t *testing.T) {
 
 // Besides malformed entries and missing parameters, this test covers the rules for special names.
 // The name of a rollup has exactly one "@" followed by a policy, and its entries have six values
-// for each original value. A series accepts increments instead of appends exactly if its name
+// for each original value. A series accepts increments instead of appends if and only if its name
 // begins with "INC:".
 func TestTimeSeries_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()

@@ -125,7 +125,7 @@ func writeMemoryProfile(r *web.Response, p memory.Profile) {
 	r.IntField(`,"MaxUnflushed":`, p.MaxUnflushedBytes)
 	r.IntField(`,"Pool":`, p.PoolBytesMax)
 	r.IntField(`,"TxPages":`, p.TxPageBytesMax)
-	r.IntField(`,"Pulse":`, p.PulseBytes)
+	r.IntField(`,"Pulse":`, p.RenewSnapshotBytes)
 	r.IntField(`,"Batch":`, p.BatchBytesMax)
 	r.Str(`}`)
 }

@@ -224,7 +224,7 @@ func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 		}
 		for name, text := range files {
 			if failed := strings.HasPrefix(text, "error:"); failed != strings.HasPrefix(name, "databases/none/") {
-				t.Errorf("%s: %s is %.200s, want an error exactly in the files of the missing database", path, name, text)
+				t.Errorf("%s: %s is %.200s, want an error if and only if the file belongs to the missing database", path, name, text)
 			}
 			if name != "heap.pprof" && slices.ContainsFunc([]string{"Confidential", "hidden"}, func(s string) bool { return strings.Contains(text, s) }) {
 				t.Errorf("%s: %s leaks a document or secret: %s", path, name, text)

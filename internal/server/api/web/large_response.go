@@ -170,5 +170,5 @@ func (r *Response) trackMemory(n int) (release func()) {
 // underMemoryPressure reports whether other requests need the resources that this response retains:
 // its snapshot or its buffer memory.
 func (r *Response) underMemoryPressure() bool {
-	return r.Source != nil && r.Source.MemoryIsTight() || r.trackedBytes > 0 && r.Budget.used.Load() > r.Budget.capacity
+	return r.Source != nil && r.Source.UnderMemoryPressure() || r.trackedBytes > 0 && r.Budget.used.Load() > r.Budget.capacity
 }

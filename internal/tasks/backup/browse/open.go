@@ -72,7 +72,7 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 	if err := documents.Identity.Check(); err != nil {
 		return err
 	}
-	options.Storage.NoMapping = true
+	options.Storage.NoMmap = true
 	options.FS = &remoteFS{
 		FS: options.FS, dataName: path.Join(options.Dir, storage.DataFileName),
 		backup: newPageReader(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},

@@ -138,7 +138,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 		err = errors.Join(err, scratchDir.close())
 	}()
 	d.copyOptions = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, scratchDir.copyDir())
-	d.copyOptions.Storage.NoMapping, d.copyOptions.Storage.IgnoreInvalidJournal, d.copyOptions.Storage.SlowIOAfter = true, false, time.Hour
+	d.copyOptions.Storage.NoMmap, d.copyOptions.Storage.IgnoreInvalidJournal, d.copyOptions.Storage.SlowIOAfter = true, false, time.Hour
 	if err := d.decideSampling(scratchDir.dir); err != nil {
 		return err
 	}
@@ -255,7 +255,7 @@ func (d *drill) checkAllPages() error {
 		o := &d.copyOptions
 		env, err := storage.Open(storage.Options{
 			FS: o.FS, Dir: database.IndexDir(o.Dir, e.Name), Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
-			NoMapping: true, ManualFlush: true, SlowIOAfter: o.Storage.SlowIOAfter, JournalBytesMin: o.Storage.JournalBytesMin,
+			NoMmap: true, ManualFlush: true, SlowIOAfter: o.Storage.SlowIOAfter, JournalBytesMin: o.Storage.JournalBytesMin,
 		})
 		if err == nil {
 			err = errors.Join(checkPages(env), env.Close())

@@ -17,7 +17,7 @@ import (
 const cleanupTimeout = 10 * time.Second
 
 // Put writes a file under a temporary name and then renames it, unless the final name has been
-// taken in the meantime. SFTP has no object locks, so Put ignores keepUntil.
+// taken in the meantime. SFTP has no object locks, so Put ignores the retention time.
 func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err

@@ -33,7 +33,7 @@
     <dd><GrantedDatabases grant={me} /></dd>
   </dl>
   {#if me.Via === "certificate"}
-    <p class="soft">Your browser sends this certificate with every request. To sign out or choose another one, restart the browser.</p>
+    <p class="muted">Your browser sends this certificate with every request. To sign out or choose another one, restart the browser.</p>
   {:else if hasUnsaved()}
     <p class="warn">If you sign out, your unsaved changes will be lost.</p>
   {/if}
@@ -53,7 +53,7 @@
     margin: 0;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
   }
   dd {
     margin: 0;

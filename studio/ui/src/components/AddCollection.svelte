@@ -36,7 +36,7 @@
     {#each collections.filter((n) => !findName(existing, n)) as n (n)}<option value={n}></option>{/each}
   </datalist>
   <button type="button" class="button" disabled={!name || isDuplicate} onclick={submit}>Add collection</button>
-  {#if isDuplicate}<span class="soft" role="status">{name} is already listed.</span>{/if}
+  {#if isDuplicate}<span class="muted" role="status">{name} is already listed.</span>{/if}
 </div>
 
 <style>

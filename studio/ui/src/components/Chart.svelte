@@ -107,7 +107,7 @@
 
   function plotOptions(): uPlot.Options {
     const axisStyle = {
-      stroke: cssColor("--soft"),
+      stroke: cssColor("--muted"),
       grid: { stroke: cssColor("--line"), width: 1 },
       ticks: { stroke: cssColor("--line"), width: 1 },
     };

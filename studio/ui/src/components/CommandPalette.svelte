@@ -161,10 +161,10 @@
         onclick={() => openResult(item)}
         onpointermove={() => (selectedIndex = i)}
       >
-        <span>{item.text}</span><span class="soft small">{item.kind}</span>
+        <span>{item.text}</span><span class="muted small">{item.kind}</span>
       </li>
     {:else}
-      <li class="soft none" role="option" aria-selected="false" aria-disabled="true">No matches.</li>
+      <li class="muted none" role="option" aria-selected="false" aria-disabled="true">No matches.</li>
     {/each}
   </ul>
 </dialog>
@@ -195,7 +195,7 @@
     font-size: 15px;
   }
   input::placeholder {
-    color: var(--soft);
+    color: var(--muted);
     opacity: 1;
   }
   ul {

@@ -28,7 +28,7 @@
     {#if may("admin")}
       <button class="button main" disabled={!configuration.changed || configuration.busy}>Save</button>
     {:else}
-      <span class="soft">Changing these settings requires admin access to {currentRoute.database}.</span>
+      <span class="muted">Changing these settings requires admin access to {currentRoute.database}.</span>
     {/if}
     {#if configuration.changed}
       <button type="button" class="button" disabled={configuration.busy} onclick={configuration.load}>Discard changes</button>

@@ -20,7 +20,7 @@
 </script>
 
 <div class="difference">
-  <div class="labels soft small"><span>{rest.labels[0]}</span><span>{rest.labels[1]}</span></div>
+  <div class="labels muted small"><span>{rest.labels[0]}</span><span>{rest.labels[1]}</span></div>
   {#await load() then { default: Merge }}
     {#key rest.before}<Merge bind:value {...rest} />{/key}
   {:catch e}

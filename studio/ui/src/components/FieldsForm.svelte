@@ -28,7 +28,7 @@
       {:else if isStoredSecret}
         <div class="field">
           <span>{field.label}</span>
-          <p class="stored soft">
+          <p class="stored muted">
             Stored
             <button type="button" class="link" aria-label="Replace {field.label.toLowerCase()}" onclick={() => (settings[field.name] = "")}>
               Replace
@@ -95,7 +95,7 @@
   summary {
     width: fit-content;
     padding: 3px 0;
-    color: var(--soft);
+    color: var(--muted);
     cursor: pointer;
   }
 </style>

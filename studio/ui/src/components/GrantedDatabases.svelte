@@ -15,7 +15,7 @@
   <span class="tags">
     {#each Object.entries(grant.Permissions) as [name, level] (name)}
       <span class="tag">{name} <b>{LEVEL_LABELS[level].toLowerCase()}</b></span>
-    {:else}<span class="soft">None</span>{/each}
+    {:else}<span class="muted">None</span>{/each}
   </span>
 {/if}
 

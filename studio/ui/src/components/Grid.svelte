@@ -230,7 +230,7 @@
     min-width: 100%;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     font-weight: 550;
   }

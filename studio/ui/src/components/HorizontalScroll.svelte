@@ -27,7 +27,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
 <div
-  class="sideways"
+  class="scroll-x"
   class:card
   class:flush={card}
   class:more={overflowsRight}
@@ -40,6 +40,6 @@
 
 <style>
   .more {
-    box-shadow: inset -14px 0 10px -12px var(--soft);
+    box-shadow: inset -14px 0 10px -12px var(--muted);
   }
 </style>

@@ -18,7 +18,7 @@
       <dt>{name}</dt>
       <dd>
         {value}
-        {#if note}<span class="small" class:soft={!warn} class:warn>{note}</span>{/if}
+        {#if note}<span class="small" class:muted={!warn} class:warn>{note}</span>{/if}
       </dd>
     </div>
   {/each}
@@ -32,7 +32,7 @@
     margin: 0 0 16px;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
   }
   dd {

@@ -51,7 +51,11 @@
       {@const [firstTab] = offeredTabs(section, currentRoute.database)}
       {#if firstTab}
         <li>
-          <a href={viewLink(firstTab, currentRoute.database)} onclick={onNavigate} aria-current={section === findSection(view) || undefined}>
+          <a
+            href={viewLink(firstTab, currentRoute.database)}
+            onclick={onNavigate}
+            aria-current={section === findSection(view) || undefined}
+          >
             <section.icon size={16} />{section.title}
           </a>
           {#if firstTab.path === "tasks" && attention.count}

@@ -66,7 +66,7 @@
           <button class="button bare icon" aria-label="Dismiss" onclick={() => dismiss(notice)}><X size={14} /></button>
         </article>
       {/each}
-      {#if operations.list.length + notices.history.length === 0}<p class="soft">No notifications yet.</p>{/if}
+      {#if operations.list.length + notices.history.length === 0}<p class="muted">No notifications yet.</p>{/if}
     </div>
   {/if}
 </aside>

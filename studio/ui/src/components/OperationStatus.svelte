@@ -14,21 +14,21 @@
 <article aria-label={operationTitle(operation)}>
   <h3>
     {operationTitle(operation)}{#if operation.Description !== operation.database}
-      <span class="soft">{operation.Description}</span>{/if}
+      <span class="muted">{operation.Description}</span>{/if}
   </h3>
   {#if isRunning(operation)}
     <progress value={operationProgress(operation)} max="1" aria-label="Progress of {operationTitle(operation)}"></progress>
   {/if}
   <p class="small" class:bad={operation.State.Status === "Faulted"}>{statusText(operation)}</p>
   {#if isRunning(operation)}
-    <p class="soft small">
+    <p class="muted small">
       Running for {elapsedText(operation)}
       {#if may("write", operation.database)}<button class="button" disabled={operation.Killed} onclick={() => cancelOperation(operation)}>
           {operation.Killed ? "Canceling…" : "Cancel"}
         </button>{/if}
     </p>
   {:else}
-    <p class="soft small">Took {elapsedText(operation)}, started {formatAgo(operation.StartTime)}</p>
+    <p class="muted small">Took {elapsedText(operation)}, started {formatAgo(operation.StartTime)}</p>
   {/if}
 </article>
 

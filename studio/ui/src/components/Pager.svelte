@@ -30,7 +30,7 @@
 
 {#if total > size}
   <nav aria-label="Pages of {label}">
-    <span class="soft">{formatCount(start + 1)}–{formatCount(Math.min(start + size, total))} of {formatCount(total)}</span>
+    <span class="muted">{formatCount(start + 1)}–{formatCount(Math.min(start + size, total))} of {formatCount(total)}</span>
     <!--
       The buttons use aria-disabled, because a disabled button would lose the focus at the end of
       the list.
@@ -53,7 +53,7 @@
     font-variant-numeric: tabular-nums;
   }
   .button[aria-disabled="true"] {
-    color: var(--soft);
+    color: var(--muted);
     cursor: default;
   }
 </style>

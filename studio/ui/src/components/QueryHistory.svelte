@@ -134,7 +134,7 @@
   }
   .query code {
     overflow: hidden;
-    color: var(--soft);
+    color: var(--muted);
     text-overflow: ellipsis;
     white-space: nowrap;
   }

@@ -13,7 +13,7 @@
   </span>
   <div>
     <h2>{title}</h2>
-    <p class="soft">{text}</p>
+    <p class="muted">{text}</p>
   </div>
 </section>
 

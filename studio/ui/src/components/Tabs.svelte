@@ -12,7 +12,7 @@
   const tabs = $derived(section ? offeredTabs(section, currentRoute.database) : []);
   const currentIndex = $derived(tabs.indexOf(view));
 
-  // On a phone, the tabs scroll sideways.
+  // On a phone, the tabs scroll horizontally.
   $effect(() => {
     const current = nav?.querySelectorAll("a")[currentIndex];
     if (nav && current) nav.scrollLeft = current.offsetLeft + (current.offsetWidth - nav.clientWidth) / 2;
@@ -41,7 +41,7 @@
     padding: 9px 10px 7px;
     border-bottom: 2px solid transparent;
     outline-offset: -2px;
-    color: var(--soft);
+    color: var(--muted);
     white-space: nowrap;
   }
   nav a[aria-current] {

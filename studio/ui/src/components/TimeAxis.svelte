@@ -23,7 +23,7 @@
   });
 </script>
 
-<div class="axis small soft" bind:clientWidth={width}>
+<div class="axis small muted" bind:clientWidth={width}>
   {#each ticks as tick (tick.at)}<span style:transform="translateX({tick.x}px)">{tick.text}</span>{/each}
 </div>
 

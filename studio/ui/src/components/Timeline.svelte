@@ -117,7 +117,7 @@
 
 {#if hover}
   <div class="over" role="tooltip" style:left="{Math.min(hover.x + 14, innerWidth - 290)}px" style:top="{hover.y + 16}px">
-    <p class="soft small">{formatClock(hover.at)}</p>
+    <p class="muted small">{formatClock(hover.at)}</p>
     {@render tooltip()}
   </div>
 {/if}

@@ -50,7 +50,7 @@
 
 <div class="name" title={[title, hint].filter(Boolean).join("\n")}>
   <b>{title}</b>
-  {#if note}<span class="soft small">{note}</span>{/if}
+  {#if note}<span class="muted small">{note}</span>{/if}
 </div>
 <div class="picture" role="img" aria-label={label} bind:clientWidth={width} style:height="{height}px">
   <canvas bind:this={canvas} data-name={name} onpointermove={onHover}></canvas>

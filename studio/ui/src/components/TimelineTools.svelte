@@ -19,4 +19,4 @@
 <button class="button icon" aria-label="Zoom in" onclick={() => timeline.zoom(0.5)}><ZoomIn size={15} /></button>
 <button class="button icon" aria-label="Zoom out" onclick={() => timeline.zoom(2)}><ZoomOut size={15} /></button>
 <button class="button" onclick={timeline.showAll}>Show all</button>
-<span class="soft small">Showing {formatDuration(timeline.length)}</span>
+<span class="muted small">Showing {formatDuration(timeline.length)}</span>

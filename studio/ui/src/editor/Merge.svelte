@@ -25,7 +25,7 @@
     "&.cm-merge-b .cm-changedText": { background: "none", textDecoration: "underline var(--good)" },
     "&.cm-merge-a .cm-changedLineGutter": { background: "var(--bad)" },
     "&.cm-merge-b .cm-changedLineGutter": { background: "var(--good)" },
-    ".cm-collapsedLines": { background: "var(--hover)", color: "var(--soft)", padding: "3px 10px" },
+    ".cm-collapsedLines": { background: "var(--hover)", color: "var(--muted)", padding: "3px 10px" },
     // Remove the symbols around the label of collapsed lines, because few fonts have them.
     ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   });

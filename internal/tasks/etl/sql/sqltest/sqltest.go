@@ -43,9 +43,9 @@ func Change(t testing.TB, id string, rows ...string) load.Change {
 }
 
 // SampleBatch returns a batch for the tables of Options that covers the special cases of rendering:
-// a target without its schema and one in another case, an array, an attachment, a null, numbers
-// whose text must be preserved, a property named like the ID column, a column name with the quote
-// characters of all dialects, and a change without rows.
+// a target without its schema and one with different capitalization, an array, an attachment, a
+// null, numbers whose text must be preserved, a property named like the ID column, a column name
+// with the quote characters of all dialects, and a change without rows.
 func SampleBatch(t *testing.T) *load.Batch {
 	t.Helper()
 	b := &load.Batch{Changes: []load.Change{

@@ -14,7 +14,6 @@
   // secured node it has no effect. If it is empty, the view is shown on an unsecured node too.
   let { missingFeature, children }: { missingFeature: string; children: Snippet } = $props();
 
-
   const me = $derived(session.me!);
 </script>
 
@@ -30,7 +29,7 @@
     <section class="unsecured">
       <LockOpen size={30} />
       <h2>This server is open to everyone {exposureWarning(me) ? "who can reach it" : "on this machine"}</h2>
-      <p class="soft">It has no TLS and no sign-in, so it has no {missingFeature}.</p>
+      <p class="muted">It has no TLS and no sign-in, so it has no {missingFeature}.</p>
       {#await countNodes() then nodeCount}
         {#if nodeCount > 1}
           <p>This cluster has {nodeCount} nodes. Secured and unsecured nodes can't work together, so secure it in this order:</p>
@@ -48,10 +47,10 @@
       {:catch error}
         <ErrorMessage {error} />
       {/await}
-      <p class="soft">
-        Your databases stay. The server creates the first administrator's certificate, <code>certificates/admin.pfx</code> in its data directory,
-        and prints the command that adds another node. Import that file into your browser, and open the Studio with https.
-        The <a href={manualLink("operate/security.md#secure-an-existing-server")}>manual</a> has the details.
+      <p class="muted">
+        Your databases stay. The server creates the first administrator's certificate, <code>certificates/admin.pfx</code> in its data
+        directory, and prints the command that adds another node. Import that file into your browser, and open the Studio with https. The
+        <a href={manualLink("operate/security.md#secure-an-existing-server")}>manual</a> has the details.
       </p>
     </section>
   {/if}

@@ -49,7 +49,7 @@
 <section class="card list" aria-label="API keys">
   <header>
     <h2>API keys</h2>
-    <span class="soft small">For programs and people without certificates</span>
+    <span class="muted small">For programs and people without certificates</span>
   </header>
   {#if accounts.length > 0}
     <div class="scroll">
@@ -69,7 +69,7 @@
                 <td class="name">
                   {apiKey.Name}
                   {#if isOwn(apiKey)}<span class="tag">You</span>{/if}
-                  <div class="soft small created" title="ID {apiKey.Id}">Created {formatAgo(apiKey.CreatedAt)}</div>
+                  <div class="muted small created" title="ID {apiKey.Id}">Created {formatAgo(apiKey.CreatedAt)}</div>
                 </td>
                 <td>{CLEARANCE_LABELS[apiKey.SecurityClearance]}</td>
                 <td><GrantedDatabases grant={apiKey} /></td>
@@ -92,11 +92,11 @@
         {/each}
       </table>
     </div>
-    {#if accounts.length > VISIBLE_MAX}<p class="soft">
+    {#if accounts.length > VISIBLE_MAX}<p class="muted">
         And {pluralize(accounts.length - VISIBLE_MAX, "more account")}. Use the filter to find one.
       </p>{/if}
   {:else}
-    <p class="soft">{filter ? "No API keys match." : "No API keys yet. Create one for a program, or to sign in without a certificate."}</p>
+    <p class="muted">{filter ? "No API keys match." : "No API keys yet. Create one for a program, or to sign in without a certificate."}</p>
   {/if}
 </section>
 

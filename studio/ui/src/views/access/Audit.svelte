@@ -59,7 +59,7 @@
 
 <div class="bar">
   <button class="button main" disabled={verifying} onclick={verify}>{verifying ? "Verifying…" : "Verify log"}</button>
-  <span class="soft">Administration and refused sign-ins on node {server.node}. Each node has its own log.</span>
+  <span class="muted">Administration and refused sign-ins on node {server.node}. Each node has its own log.</span>
   <span class="push"></span>
   <button class="button" disabled={!before} onclick={() => goToPage([])}>Newest</button>
   <button class="button" disabled={!before} onclick={() => goToPage(pageCursors.slice(0, -1))}>Newer</button>
@@ -101,21 +101,21 @@
             <tbody>
               {#each entries as entry, i (i)}
                 <tr>
-                  <td class="number soft">{formatCount(entry.Number)}</td>
+                  <td class="number muted">{formatCount(entry.Number)}</td>
                   <td class="whole">{formatTime(entry.Time)}</td>
                   <td class="name" title={entry.Credential}>
                     {entry.Caller || "–"}
-                    <div class="soft small whole">{[entry.Via, entry.From].filter(Boolean).join(", ")}</div>
+                    <div class="muted small whole">{[entry.Via, entry.From].filter(Boolean).join(", ")}</div>
                   </td>
                   <td class="name">
                     <code>{entry.Action}</code>
-                    <div class="soft small">{entry.Target}</div>
+                    <div class="muted small">{entry.Target}</div>
                   </td>
                   <td class="name">
-                    <span class={{ Started: "soft", Succeeded: "" }[entry.Outcome] ?? "bad"}>{entry.Outcome}</span>
+                    <span class={{ Started: "muted", Succeeded: "" }[entry.Outcome] ?? "bad"}>{entry.Outcome}</span>
                     {#if entry.Count! > 1}{formatCount(entry.Count!)} times{/if}
-                    {#if entry.Status >= 400}<span class="soft">({entry.Status})</span>{/if}
-                    {#if entry.Reason}<div class="soft small">{entry.Reason}</div>{/if}
+                    {#if entry.Status >= 400}<span class="muted">({entry.Status})</span>{/if}
+                    {#if entry.Reason}<div class="muted small">{entry.Reason}</div>{/if}
                   </td>
                 </tr>
               {/each}
@@ -124,7 +124,7 @@
         </HorizontalScroll>
       </div>
     {:else if entries}
-      <p class="soft">{before ? "No older entries." : "No entries yet. Changes by administrators and refused sign-ins appear here."}</p>
+      <p class="muted">{before ? "No older entries." : "No entries yet. Changes by administrators and refused sign-ins appear here."}</p>
     {/if}
   </div>
 {/key}

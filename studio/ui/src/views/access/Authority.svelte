@@ -88,7 +88,7 @@
     <section class="card list" aria-label="Authorities">
       <header>
         <h2>Authorities</h2>
-        <span class="soft small">Clients have to trust one of these</span>
+        <span class="muted small">Clients have to trust one of these</span>
       </header>
       <table class="plain">
         <thead><tr><th>ID</th><th>State</th><th>Expires</th></tr></thead>
@@ -96,7 +96,7 @@
           {#each status.value.Authorities as a (a.Id)}
             <tr>
               <td class="mono">{a.Id}</td>
-              <td class:soft={a.State === "Retired"}>{STATE_LABELS[a.State]}</td>
+              <td class:muted={a.State === "Retired"}>{STATE_LABELS[a.State]}</td>
               <td><Expires item={a} noWarning={a.State === "Retired"} /></td>
             </tr>
           {/each}

@@ -53,7 +53,7 @@
                 <b>{certificate.Name}</b>
                 {#if isOwn}<span class="tag">You</span>{/if}
                 {#if replaced.has(certificate)}<span class="tag warn" title="A newer certificate has the same name">Replaced</span>{/if}
-                <div class="soft small mono" title={certificate.Thumbprint}>{certificate.Thumbprint.slice(0, 12)}…</div>
+                <div class="muted small mono" title={certificate.Thumbprint}>{certificate.Thumbprint.slice(0, 12)}…</div>
               </td>
               <td>{CLEARANCE_LABELS[certificate.SecurityClearance]}</td>
               <td><GrantedDatabases grant={certificate} /></td>
@@ -90,11 +90,11 @@
         </tbody>
       </table>
     </div>
-    {#if matching.length > VISIBLE_MAX}<p class="soft">
+    {#if matching.length > VISIBLE_MAX}<p class="muted">
         And {pluralize(matching.length - VISIBLE_MAX, "more certificate")}. Use the filter to find one.
       </p>{/if}
   {:else}
-    <p class="soft">{filter ? "No certificates match." : "No certificates yet. Create one for each person and program."}</p>
+    <p class="muted">{filter ? "No certificates match." : "No certificates yet. Create one for each person and program."}</p>
   {/if}
 </section>
 
@@ -106,6 +106,6 @@
   {@const { certificate } = dialog}
   <Confirm title="Revoke {certificate.Name}?" confirmLabel="Revoke certificate" onConfirm={() => revoke(certificate)} {close}>
     <p>Clients with this certificate lose access to all nodes, and their open connections end.</p>
-    <p class="soft mono">{certificate.Thumbprint}</p>
+    <p class="muted mono">{certificate.Thumbprint}</p>
   </Confirm>
 {/if}

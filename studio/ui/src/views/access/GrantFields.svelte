@@ -43,7 +43,7 @@
   {#each clearances as c (c)}
     <label class="check">
       <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
-      <span><b>{CLEARANCE_LABELS[c]}</b> <span class="soft">{DESCRIPTIONS[c]}</span></span>
+      <span><b>{CLEARANCE_LABELS[c]}</b> <span class="muted">{DESCRIPTIONS[c]}</span></span>
     </label>
   {/each}
 </fieldset>
@@ -64,7 +64,7 @@
             {#each Object.entries(LEVEL_LABELS) as [level, title] (level)}<option value={level}>{title}</option>{/each}
           </select>
         </label>
-      {:else}<p class="soft">No databases yet. Create one, then grant access to it.</p>{/each}
+      {:else}<p class="muted">No databases yet. Create one, then grant access to it.</p>{/each}
     </div>
   </fieldset>
 {/if}

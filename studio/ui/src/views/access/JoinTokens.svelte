@@ -29,7 +29,7 @@
 <section class="card list" aria-label="Join tokens">
   <header>
     <h2>Join tokens</h2>
-    <span class="soft small">For new nodes</span>
+    <span class="muted small">For new nodes</span>
   </header>
   {#if tokens.failure}<ErrorMessage error={tokens.failure} />{/if}
   {#if matching?.length}
@@ -59,7 +59,7 @@
       </table>
     </div>
   {:else if matching}
-    <p class="soft">{filter ? "No join tokens match." : "No join tokens. Create one to add a node."}</p>
+    <p class="muted">{filter ? "No join tokens match." : "No join tokens. Create one to add a node."}</p>
   {/if}
 </section>
 

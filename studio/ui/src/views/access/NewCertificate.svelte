@@ -61,7 +61,7 @@
       <input class="input" type="password" bind:value={password} autocomplete="new-password" />
     </label>
   </div>
-  <p class="soft">
+  <p class="muted">
     You get a ZIP file with the certificate and its private key, as PFX and as unencrypted PEM. The server doesn't keep the key.
     {#if replacing && !revokeOld}The old certificate works until you revoke it or it expires.{/if}
   </p>

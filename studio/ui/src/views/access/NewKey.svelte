@@ -29,7 +29,7 @@
 {#if key}
   <SecretDialog title="API key for {account.trim()}" text={key} noun="key" {close}>
     <p><b>Copy the key now. It is shown only once.</b> Give it to a program, or use it to sign in to the Studio.</p>
-    {#if replacing}<p class="soft">The key {replacing.Name} still works. Revoke it when it is no longer used.</p>{/if}
+    {#if replacing}<p class="muted">The key {replacing.Name} still works. Revoke it when it is no longer used.</p>{/if}
   </SecretDialog>
 {:else}
   <FormDialog

@@ -33,7 +33,7 @@
   </SecretDialog>
 {:else}
   <FormDialog {title} submitLabel="Create join token" onSubmit={create} {close}>
-    <p class="soft">A node joins a secured cluster with a token. You get the command to run on the new machine.</p>
+    <p class="muted">A node joins a secured cluster with a token. You get the command to run on the new machine.</p>
     <label class="field">
       <span>Token name (optional)</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" />
     </label>

@@ -48,7 +48,7 @@
   </label>
   {#if /\.(pfx|p12)$/i.test(file?.name ?? "")}
     <label class="field"><span>PFX password</span><input class="input" type="password" bind:value={password} autocomplete="off" /></label>
-    <p class="soft">The server reads the certificate from this file, and discards the private key.</p>
+    <p class="muted">The server reads the certificate from this file, and discards the private key.</p>
   {/if}
   <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
   <GrantFields bind:grant />

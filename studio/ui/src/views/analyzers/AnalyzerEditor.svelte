@@ -94,7 +94,7 @@
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
   <div class="bar">
     <span class="path">
-      <a href={link("analyzers")}>Analyzers</a> <span class="soft">/</span> <b>{analyzer?.Name ?? "New analyzer"}</b>
+      <a href={link("analyzers")}>Analyzers</a> <span class="muted">/</span> <b>{analyzer?.Name ?? "New analyzer"}</b>
     </span>
     {#if analyzer?.ServerWide}<span class="tag">All databases</span>{/if}
     {#if editable}
@@ -103,7 +103,9 @@
       {#if analyzer}<button type="button" class="button danger" onclick={() => (deleting = true)}>Delete</button>{/if}
       <button class="button main" disabled={!changed || busy || !!duplicate}>Save</button>
     {:else}
-      <span class="soft">You can test changes. Saving them requires {serverWide ? "operator access" : `admin access to ${database}`}.</span>
+      <span class="muted">
+        You can test changes. Saving them requires {serverWide ? "operator access" : `admin access to ${database}`}.
+      </span>
     {/if}
   </div>
   <div class="body">
@@ -129,7 +131,7 @@
           <Editor label="Code" language={isJsonDefinition(code) ? "json" : "csharp"} {markers} submit={save} bind:value={code} />
         </div>
         {#if validationError}<pre class="bad" role="alert">{errorText(validationError)}</pre>{/if}
-        <p class="soft small">
+        <p class="muted small">
           Tokenizers: <code>Standard</code>, <code>Letter</code>, <code>Whitespace</code>, <code>Keyword</code>. Filters, applied in order:
           <code>LowerCase</code>, <code>AsciiFolding</code>, <code>PorterStem</code>, <code>Reverse</code>, <code>Stop</code>,
           <code>{`{"Stop": ["der", "die"]}`}</code>, <code>{`{"Length": [2, 50]}`}</code>, <code>{`{"NGram": [2, 6]}`}</code>,
@@ -138,7 +140,7 @@
         {#if analyzer?.indexes.length}
           <p>Saving rebuilds the indexes that use it: {analyzer.indexes.join(", ")}.</p>
         {:else}
-          <p class="soft small">To use it in an index, set a field's Indexing to Search and enter this analyzer's name.</p>
+          <p class="muted small">To use it in an index, set a field's Indexing to Search and enter this analyzer's name.</p>
         {/if}
       </section>
       <section class="card">

@@ -43,7 +43,7 @@
               <td>{describeSteps(analyzer.Code)}</td>
               <td>
                 {#each analyzer.indexes as name, i (name)}{i ? ", " : ""}<a href={link("index", { name })}>{name}</a>{:else}<span
-                    class="soft"
+                    class="muted"
                   >
                     No index
                   </span>{/each}

@@ -22,8 +22,8 @@
 </script>
 
 {#if may("admin", database.Name) && !database.Disabled}
-  <a class={database.Backup.Warning ? "warn" : "soft"} href={link("backups", {}, database.Name)} title={database.Backup.Warning}>{text}</a>
-{:else}<span class={database.Backup.Warning ? "warn" : "soft"} title={database.Backup.Warning}>{text}</span>{/if}
+  <a class={database.Backup.Warning ? "warn" : "muted"} href={link("backups", {}, database.Name)} title={database.Backup.Warning}>{text}</a>
+{:else}<span class={database.Backup.Warning ? "warn" : "muted"} title={database.Backup.Warning}>{text}</span>{/if}
 
 <style>
   a,

@@ -133,7 +133,7 @@
       {#if schedules.length === 0}
         <section class="first">
           <h2>{database} has no backup schedule</h2>
-          <p class="soft">
+          <p class="muted">
             Replicas protect against lost machines, but not against a wrong delete. Choose a target, and the first backup starts when you
             save. After it, a restore drill proves that it can be restored.
           </p>
@@ -151,7 +151,7 @@
           {#if schedule.Running}<RunningBackup {database} name={schedule.Name} running={schedule.Running} {now} />{/if}
         {/each}
         {#if may("operator")}<DatabaseRestorePoints {database} {schedules} {now} />
-        {:else}<p class="soft">Restoring requires the clearance Operator.</p>{/if}
+        {:else}<p class="muted">Restoring requires the clearance Operator.</p>{/if}
         {#each schedules as schedule (schedule.TaskId)}
           <section class="schedule" aria-label={schedule.Name}>
             <h2>
@@ -181,11 +181,11 @@
       </label>
     {/if}
     <label class="check">
-      <input type="radio" name="work" value="Full" bind:group={dialog.action} /> Full <span class="soft">All data</span>
+      <input type="radio" name="work" value="Full" bind:group={dialog.action} /> Full <span class="muted">All data</span>
     </label>
     <label class="check">
       <input type="radio" name="work" value="Incremental" bind:group={dialog.action} /> Incremental
-      <span class="soft">What has changed since the last backup</span>
+      <span class="muted">What has changed since the last backup</span>
     </label>
   </FormDialog>
 {/if}

@@ -39,7 +39,7 @@
       bind:value
     />
   </div>
-  <p {id} class="small {nextRuns?.Error ? 'bad' : 'soft'}">
+  <p {id} class="small {nextRuns?.Error ? 'bad' : 'muted'}">
     {#if nextRuns?.Error}{nextRuns.Error}
     {:else if nextRuns?.Next?.length}Next, in your local time: {nextRuns.Next.slice(0, 3)
         .map((t) => formatLocal(parseTime(t)).slice(0, 16))

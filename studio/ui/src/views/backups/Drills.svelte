@@ -36,7 +36,7 @@
       </table>
     </HorizontalScroll>
   {:else}
-    <p class="soft">No drills yet. A drill restores the latest backup into a temporary folder, and compares it with the database.</p>
+    <p class="muted">No drills yet. A drill restores the latest backup into a temporary folder, and compares it with the database.</p>
   {/if}
 </Card>
 

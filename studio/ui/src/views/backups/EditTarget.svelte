@@ -40,7 +40,7 @@
 <fieldset>
   <legend>{TARGETS[kind].title}</legend>
   <TargetFields {kind} bind:settings />
-  {#if kind === "Local"}<p class="soft small">
+  {#if kind === "Local"}<p class="muted small">
       Use a disk that doesn't hold the database. In a cluster, every node needs to see the same folder.
     </p>{/if}
   <div class="test">

@@ -18,5 +18,5 @@
 </script>
 
 <Copyable text={key} noun="key" />
-<p class="soft">This key is shown only once. Without it, {consequence}.</p>
+<p class="muted">This key is shown only once. Without it, {consequence}.</p>
 <label class="check"><input type="checkbox" bind:checked={saved} /> I have saved the key in a safe place</label>

@@ -17,7 +17,7 @@
   <input type="radio" {name} {value} checked={group === value} aria-label={title} aria-describedby={id} onchange={() => (group = value)} />
   <div>
     {title}
-    <div {id} class="soft small">{@render children()}</div>
+    <div {id} class="muted small">{@render children()}</div>
   </div>
 </label>
 

@@ -50,7 +50,7 @@
 <Dialog title="Restore {lane.database} to {choice.title}" width={scope === "document" && !started ? 920 : 600} {close} {submit}>
   <!-- The form is hidden, not removed, so that the user's input survives a failure. -->
   <div class="form" hidden={!!started}>
-    <p class={choice.warn ? "warn" : "soft"}>{choice.text}</p>
+    <p class={choice.warn ? "warn" : "muted"}>{choice.text}</p>
     {#if hasDatabases}
       <div class="options" role="radiogroup" aria-label="What to restore">
         <RadioOption name="what" value="database" bind:group={scope} title="Whole database">
@@ -71,8 +71,8 @@
       {#each outcome.notes as note}<p>{note}</p>{/each}
     </div>
   {:else if started}
-    {#if operation}<OperationStatus {operation} />{:else}<p class="soft">Restoring…</p>{/if}
-    <p class="soft">The restore continues if you close this dialog.</p>
+    {#if operation}<OperationStatus {operation} />{:else}<p class="muted">Restoring…</p>{/if}
+    <p class="muted">The restore continues if you close this dialog.</p>
   {/if}
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}

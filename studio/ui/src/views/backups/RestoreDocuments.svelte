@@ -151,7 +151,7 @@
   {:else}
     <p role="status">
       The backup has {pluralize(preview.total, "document")} in {name}:
-      <span class="soft">
+      <span class="muted">
         {preview.documents
           .slice(0, LISTED_IDS_MAX)
           .map((d) => d.id)

@@ -115,14 +115,14 @@
           {#each timelines as t (t.timeline)}<option value={t.timeline}>Timeline {t.timeline}, from {formatLocal(t.from)}</option>{/each}
         </select>
       {/if}
-      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warn" : "soft"}>
+      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warn" : "muted"}>
         {typeof choice === "string" ? choice : choice.text}
       </p>
       <button class="button" class:main={primary} disabled={typeof choice === "string"}>
         <ArchiveRestore size={15} /> Restore to this point…
       </button>
     </form>
-  {:else if emptyText}<p class="soft">{emptyText}</p>{/if}
+  {:else if emptyText}<p class="muted">{emptyText}</p>{/if}
 </Card>
 
 {#if restoring}<RestoreDialog {...restoring} close={() => (restoring = null)} />{/if}

@@ -92,9 +92,9 @@
 
 <div class="lanes">
   {#each lanes as lane (lane.key)}
-    <div class="name" class:soft={lane !== selected}>
+    <div class="name" class:muted={lane !== selected}>
       <div title={lane.name}>{lane.name}</div>
-      <div class="small soft">{lane.note}</div>
+      <div class="small muted">{lane.note}</div>
     </div>
     <div
       class="track"
@@ -138,13 +138,13 @@
       {#if lane === selected && cursor !== undefined}<i class="cursor" style:left={leftPercent(cursor)}></i>{/if}
     </div>
   {/each}
-  <div class="axis soft small" aria-hidden="true" bind:clientWidth={width}>
+  <div class="axis muted small" aria-hidden="true" bind:clientWidth={width}>
     {#each axisTicks(from, to, Math.max(2, width / LABEL_WIDTH)) as { at, label } (at)}
       {#if (1 - fractionAt(at)) * width > LABEL_WIDTH / 2}<span style:left={leftPercent(at)}>{label}</span>{/if}
     {/each}
   </div>
 </div>
-<div class="legend soft small">
+<div class="legend muted small">
   <span><i class="mark full proven"></i> Full, proven</span>
   <span><i class="mark full"></i> Full</span>
   <span><i class="mark increment"></i> Incremental</span>

@@ -31,7 +31,7 @@
 <NoticeCard {title}>
   {#if TotalBytes}<progress value={DoneBytes} max={TotalBytes} aria-label="Progress of {title}"></progress>
   {:else}<progress aria-label="Progress of {title}"></progress>{/if}
-  <p class="soft small">
+  <p class="muted small">
     {[Phase, TotalBytes ? `${formatBytes(DoneBytes)} of ${formatBytes(TotalBytes)}` : DoneBytes && formatBytes(DoneBytes)]
       .filter(Boolean)
       .join(": ") || "Starting"}. Running on node

@@ -104,7 +104,7 @@
 <div class="view">
   <div class="bar">
     <span class="path">
-      <a href={link("backups")}>{database ? "Backups" : "Server backups"}</a> <span class="soft">/</span>
+      <a href={link("backups")}>{database ? "Backups" : "Server backups"}</a> <span class="muted">/</span>
       <b>{original.TaskId ? original.Name : database ? "New schedule" : "New server-wide schedule"}</b>
     </span>
     <span class="push warn small" role="status">{validationError}</span>
@@ -146,7 +146,7 @@
         </Card>
         {#if !database}
           <Card title="Excluded databases">
-            <p class="soft">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
+            <p class="muted">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
             <div class="row databases">
               {#each databaseNames as name (name)}<label class="check">
                   <input type="checkbox" value={name} bind:group={draft.excluded} />
@@ -251,7 +251,7 @@
                   />
                 </label>
               </div>
-              <p class="soft small">The latest backup and the latest proven one are always kept.</p>
+              <p class="muted small">The latest backup and the latest proven one are always kept.</p>
             {/if}
           </div>
         </Card>

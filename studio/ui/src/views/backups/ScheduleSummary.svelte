@@ -48,11 +48,11 @@
 
 {#snippet frequency(cron: string | null | undefined, next: string | null)}
   {#if cron}
-    {describeCron(cron)} <span class="soft">({definition.TimeZone || "UTC"})</span>
-    {#if next}<div class="soft" title={formatLocal(parseTime(next))}>
+    {describeCron(cron)} <span class="muted">({definition.TimeZone || "UTC"})</span>
+    {#if next}<div class="muted" title={formatLocal(parseTime(next))}>
         {parseTime(next) > now ? `Next in ${formatLongDuration(parseTime(next) - now)}` : "Due now"}
       </div>{/if}
-  {:else}<span class="soft">Not scheduled</span>{/if}
+  {:else}<span class="muted">Not scheduled</span>{/if}
 {/snippet}
 
 <Card title="Schedule">
@@ -80,7 +80,7 @@
     <dd>{encryptionText(definition, findDatabase(database)?.IsEncrypted ?? false)}</dd>
     <dt>Owner</dt>
     <dd>
-      {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="soft">{formatOwnerReason(schedule.Why)}</span>
+      {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="muted">{formatOwnerReason(schedule.Why)}</span>
       {#if !schedule.Live && schedule.Owner && !schedule.Disabled}<div class="warn">
           It doesn't respond. This is the last state that it saved.
         </div>{/if}
@@ -93,7 +93,7 @@
         {schedule.Targets.some((t) => t.Error && schedule.LastError!.Message.includes(t.Error))
           ? "A target failed."
           : schedule.LastError.Message}
-        <div class="soft">
+        <div class="muted">
           On node {schedule.LastError.Node}, {formatSince(parseTime(schedule.LastError.At), now)}.
           {#if schedule.RetryAt && parseTime(schedule.RetryAt) > now}Next try in {formatLongDuration(
               parseTime(schedule.RetryAt) - now,
@@ -119,7 +119,7 @@
     margin: 6px 0 0;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
   }
   dd {
     margin: 0;

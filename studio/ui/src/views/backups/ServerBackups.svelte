@@ -74,7 +74,7 @@
       <div class="stack">
         <Card title="Server-wide schedules">
           {#if polled.value.Results.length}
-            <div class="sideways">
+            <div class="scroll-x">
               <table class="plain">
                 <thead>
                   <tr>
@@ -91,7 +91,7 @@
                       </td>
                       <td class="optional">
                         {kindText(d)}
-                        {#if d.FullBackupFrequency}<div class="soft small">Full: {describeCron(d.FullBackupFrequency)}</div>{/if}
+                        {#if d.FullBackupFrequency}<div class="muted small">Full: {describeCron(d.FullBackupFrequency)}</div>{/if}
                       </td>
                       <td class="optional">{targetsText(d)}</td>
                       <td class="text">{d.ExcludedDatabases?.join(", ") || "None"}</td>
@@ -106,7 +106,7 @@
                 </tbody>
               </table>
             </div>
-          {:else}<p class="soft">No server-wide schedules yet. One backs up every database, also those that you create later.</p>{/if}
+          {:else}<p class="muted">No server-wide schedules yet. One backs up every database, also those that you create later.</p>{/if}
         </Card>
         {#if databases.length}
           <Card title="Databases">
@@ -117,7 +117,7 @@
                   <tr>
                     <td class="text"><b>{d.Name}</b></td>
                     <td><BackupStatusLink database={d} /></td>
-                    <td class="text soft optional">{d.Backup.Warning}</td>
+                    <td class="text muted optional">{d.Backup.Warning}</td>
                   </tr>
                 {/each}
               </tbody>

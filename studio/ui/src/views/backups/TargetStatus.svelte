@@ -36,7 +36,7 @@
       Verify files
     </button>
   {/snippet}
-  <div class="sideways">
+  <div class="scroll-x">
     <table class="plain">
       <thead>
         <tr>
@@ -59,7 +59,7 @@
               <td colspan="4">
                 {#if target.Error}<p class="bad">{target.Error}</p>{/if}
                 {#each target.Gaps.slice(-3) as gap}
-                  <p class={gap.To ? "soft" : "warn"}>
+                  <p class={gap.To ? "muted" : "warn"}>
                     No restore points {gap.To
                       ? `from ${formatLocal(parseTime(gap.From))} to ${formatLocal(parseTime(gap.To))}`
                       : `since ${formatLocal(parseTime(gap.From))}`}: {gap.Reason}
@@ -74,7 +74,7 @@
   </div>
   {#if schedule.Verification}
     {@const verification = schedule.Verification}
-    <div class="verified {verification.Ok ? 'soft' : 'bad'}">
+    <div class="verified {verification.Ok ? 'muted' : 'bad'}">
       {#if verification.Ok}<p>
           Verified {formatSince(parseTime(verification.At), now)}: {pluralize(verification.Files, "file")}, {formatBytes(
             verification.Bytes,

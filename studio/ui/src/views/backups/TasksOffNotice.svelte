@@ -26,7 +26,7 @@
 
 {#if restoredFrom?.TasksOff}
   <NoticeCard title="The tasks of this restored database are off">
-    <p class="soft">
+    <p class="muted">
       It is {restoredFrom.Database} as of {formatTime(restoredFrom.Time)}. Until you resume them, nothing expires, and no backups or
       subscriptions run.
     </p>

@@ -75,7 +75,7 @@
   </div>
   {#if pages.failure}<ErrorMessage error={pages.failure} retry={refresh} />{/if}
   {#if pages.loaded && pages.count === 0}
-    <p class="soft">{prefix ? `No keys start with “${prefix}”.` : "No compare-exchange values yet."}</p>
+    <p class="muted">{prefix ? `No keys start with “${prefix}”.` : "No compare-exchange values yet."}</p>
   {/if}
   <div class="rows" hidden={pages.loaded && pages.count === 0}>
     <Grid

@@ -53,12 +53,12 @@
       <input class="input" aria-label="Prefix" placeholder="Prefix, e.g. users|" bind:value={name} autocomplete="off" spellcheck="false" />
       <input class="input" aria-label="Latest value" placeholder="Latest value" inputmode="numeric" bind:value autocomplete="off" />
       <button class="button" disabled={!isValid}>Set</button>
-      <span class="soft">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
+      <span class="muted">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
     </form>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
     {#if identities?.length === 0}
-      <p class="soft">No identities yet. Saving a document whose ID ends with | creates one.</p>
+      <p class="muted">No identities yet. Saving a document whose ID ends with | creates one.</p>
     {:else if identities}
       <table class="plain">
         <thead><tr><th>Prefix</th><th class="number">Latest value</th><th><span class="hidden-text">Actions</span></th></tr></thead>

@@ -74,7 +74,7 @@
         <button class="button" onclick={transferLeadership}>Hand over leadership</button>
       {/if}
       {#if nodes.length > 1 && !status.ObserverSuspended}<ObserverToggle suspended={false} />{/if}
-      <span class="push soft">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
+      <span class="push muted">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
       <LiveIndicator polled={cluster} />
     </div>
     <div class="body">
@@ -82,20 +82,20 @@
         <section class="alone">
           <h2>This server runs alone</h2>
           {#if session.me?.Secured}
-            <p class="soft">
+            <p class="muted">
               Add two nodes, and the cluster survives the loss of any one. {may("cluster admin")
                 ? "“Add node” gives you the command to run on each new machine."
                 : "Ask a cluster administrator for a join token."}
             </p>
           {:else}
-            <p class="soft">Add two nodes, and the cluster survives the loss of any one. On each new machine, run:</p>
+            <p class="muted">Add two nodes, and the cluster survives the loss of any one. On each new machine, run:</p>
             <pre>rookery serve --join {nodes[0]!.Url}</pre>
           {/if}
         </section>
       {:else}<StatusSummary {...summarizeCluster(status)} />{/if}
       {#if nodes.length > 1 && status.Upgrade && status.Upgrade.State !== "Done"}
         <NoticeCard title={status.Upgrade.State === "Ready" ? "The upgrade is ready to finish" : "An upgrade is under way"}>
-          <p class="soft">{status.Upgrade.Text}</p>
+          <p class="muted">{status.Upgrade.Text}</p>
           {#snippet action()}
             {#if status.Upgrade?.State === "Ready" && may("cluster admin")}
               <button class="button" onclick={() => (upgrading = true)}>Finish upgrade</button>
@@ -105,7 +105,7 @@
       {/if}
       {#if status.ObserverSuspended}
         <NoticeCard title="The observer is suspended">
-          <p class="soft">No replica is promoted, moved to rehab or replaced until it is resumed.</p>
+          <p class="muted">No replica is promoted, moved to rehab or replaced until it is resumed.</p>
           {#snippet action()}<ObserverToggle suspended />{/snippet}
         </NoticeCard>
       {/if}
@@ -121,7 +121,7 @@
             <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
             <ol tabindex="0" aria-label="Latest events">
               {#each status.Events.slice(0, EVENTS_MAX) as e (e.Number + e.At)}
-                <li><time class="soft small" title={formatTime(e.At)}>{formatTime(e.At).slice(11)}</time><EventText event={e} /></li>
+                <li><time class="muted small" title={formatTime(e.At)}>{formatTime(e.At).slice(11)}</time><EventText event={e} /></li>
               {/each}
             </ol>
           </section>
@@ -134,7 +134,7 @@
       {#if status.Databases.length}
         <section class="card">
           <h2>Databases</h2>
-          <div class="sideways">
+          <div class="scroll-x">
             <table class="plain">
               <thead><tr><th>Database</th><th class="number">Documents</th><th>Replicas</th></tr></thead>
               <tbody>
@@ -160,16 +160,16 @@
                           <div>
                             {#if catchingUp}
                               <span class="tag warn">{catchingUp.Role}</span>
-                              {#if catchingUp.Replaces}<span class="soft">replaces {catchingUp.Replaces}</span>{/if}
+                              {#if catchingUp.Replaces}<span class="muted">replaces {catchingUp.Replaces}</span>{/if}
                             {/if}
                             {#each lagging as l (l.From)}
                               <div>
-                                {lagText(l)} <span class="soft">from {l.From}{l.Reason ? `: ${l.Reason}` : ""}</span>
+                                {lagText(l)} <span class="muted">from {l.From}{l.Reason ? `: ${l.Reason}` : ""}</span>
                               </div>
                             {:else}
-                              {#if database.Disabled}<span class="soft">Disabled</span>
-                              {:else if !isUp}<span class="soft">Unavailable</span>
-                              {:else if incoming.length > 0 && !catchingUp}<span class="soft">Up to date</span>{/if}
+                              {#if database.Disabled}<span class="muted">Disabled</span>
+                              {:else if !isUp}<span class="muted">Unavailable</span>
+                              {:else if incoming.length > 0 && !catchingUp}<span class="muted">Up to date</span>{/if}
                             {/each}
                           </div>
                         </div>

@@ -183,13 +183,13 @@
       >
         {#key `${nodeState.name} ${n.Role} ${n.Role === "Leader" && status.Term}`}<i class="ripple"></i>{/key}
         <b>{n.Tag}</b>
-        <div><strong>{nodeState.name === "up" ? n.Role : nodeState.label}</strong><span class="soft small">{nodeDetail(n)}</span></div>
+        <div><strong>{nodeState.name === "up" ? n.Role : nodeState.label}</strong><span class="muted small">{nodeDetail(n)}</span></div>
       </div>
     {/each}
     {#each chips as c (taskKey(c.task))}
       {@const kind = taskKind(c.task)}
       <span
-        class="placed chip {(status.Leader && STATE_TONES[c.task.State]) || 'soft'}"
+        class="placed chip {(status.Leader && STATE_TONES[c.task.State]) || 'muted'}"
         data-task={taskKey(c.task)}
         data-owner={c.task.Owner}
         title="{kind.title} “{c.task.Name}” of {c.task.Database}: {c.task.State}"
@@ -204,11 +204,11 @@
   {/if}
 </div>
 {#if chips.length || lines.some((l) => l.kind === "feeding")}
-  <p class="soft small" aria-hidden="true">
+  <p class="muted small" aria-hidden="true">
     {#if chips.length}
-Each circle is a task, shown at its owner:
-{#each chipIcons as [group, Icon] (group)}<span class="legend"><Icon size={12} /> {group}</span>{/each}
-{/if}
+      Each circle is a task, shown at its owner:
+      {#each chipIcons as [group, Icon] (group)}<span class="legend"><Icon size={12} /> {group}</span>{/each}
+    {/if}
     {#if lines.some((l) => l.kind === "feeding")}Moving dashes are data on its way from a mentor.{/if}
   </p>
 {:else}<p class="small" aria-hidden="true">&nbsp;</p>{/if}
@@ -235,7 +235,7 @@ Each circle is a task, shown at its owner:
   }
   .line {
     fill: none;
-    stroke: color-mix(in srgb, var(--soft) 45%, transparent);
+    stroke: color-mix(in srgb, var(--muted) 45%, transparent);
     stroke-width: 2;
     transition: d 0.8s ease-in-out;
   }
@@ -253,7 +253,7 @@ Each circle is a task, shown at its owner:
     animation: flow 0.6s linear infinite;
   }
   marker.up {
-    fill: var(--soft);
+    fill: var(--muted);
   }
   marker.cut {
     fill: var(--bad);
@@ -273,7 +273,7 @@ Each circle is a task, shown at its owner:
     padding: 1px 7px;
     border-radius: 10px;
     background: var(--surface);
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     font-variant-numeric: tabular-nums;
   }
@@ -329,7 +329,7 @@ Each circle is a task, shown at its owner:
     --back: var(--bad-back);
   }
   .node.draining {
-    --tone: var(--soft);
+    --tone: var(--muted);
     --back: var(--hover);
   }
   .node:is(.lead, :not(.up)) {

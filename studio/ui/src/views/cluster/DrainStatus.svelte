@@ -34,8 +34,8 @@
 <NoticeCard title={drain.value?.SafeToStop && !drain.failure ? `Node ${tag} is safe to stop` : `Don't stop node ${tag} yet`}>
   {#if drain.failure}<p class="bad">{errorMessage(drain.failure)}</p>
   {:else if drain.value}
-    {#each drain.value.Waiting as text, i (i)}<p class="soft">{toSentence(text)}</p>
-    {:else}<p class="soft">It stays out of service until you resume it, also after a restart.</p>{/each}
+    {#each drain.value.Waiting as text, i (i)}<p class="muted">{toSentence(text)}</p>
+    {:else}<p class="muted">It stays out of service until you resume it, also after a restart.</p>{/each}
     {#each drain.value.Warnings as text, i (i)}<p class="warn">{toSentence(text)}</p>{/each}
   {/if}
   {#snippet action()}

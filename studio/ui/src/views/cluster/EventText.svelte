@@ -26,7 +26,7 @@
     height: 7px;
     margin-top: 6px;
     border-radius: 50%;
-    background: color-mix(in srgb, var(--soft) 45%, transparent);
+    background: color-mix(in srgb, var(--muted) 45%, transparent);
   }
   .Good {
     background: var(--good);

@@ -51,7 +51,7 @@
         onchange={(e) => setQuery({ severity: e.currentTarget.checked ? "Warning" : "" })}
       /> Warnings only
     </label>
-    {#if log.value}<span class="push soft">Seen from node {log.value.NodeTag}</span><LiveIndicator polled={log} />{/if}
+    {#if log.value}<span class="push muted">Seen from node {log.value.NodeTag}</span><LiveIndicator polled={log} />{/if}
   </div>
   {#if log.value}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
@@ -64,14 +64,14 @@
               <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
               <tbody>
                 {#each log.value.Results as e (e.Number)}
-                  <tr><td class="soft when">{formatTime(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
+                  <tr><td class="muted when">{formatTime(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
                 {/each}
               </tbody>
             </table>
           </HorizontalScroll>
           {#if log.value.More}<button class="button" onclick={() => (pageSize += PAGE_SIZE)}>Show older events</button>{/if}
         </section>
-      {:else}<p class="soft">No events match. Change the filters to see more.</p>{/if}
+      {:else}<p class="muted">No events match. Change the filters to see more.</p>{/if}
     </div>
   {:else if log.failure}<ErrorMessage error={log.failure} />{/if}
 </div>

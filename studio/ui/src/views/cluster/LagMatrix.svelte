@@ -27,7 +27,7 @@
 <table style:max-width="{84 + 220 * tags.length}px">
   <thead>
     <tr>
-      <th class="soft small corner">from ↓ to →</th>
+      <th class="muted small corner">from ↓ to →</th>
       {#each tags as tag (tag)}<th><NodeBadge {tag} {nodes} /></th>{/each}
     </tr>
   </thead>
@@ -38,12 +38,12 @@
         {#each tags as to (to)}
           {@const link = database.Links.find((link) => link.From === from && link.To === to)}
           {#if from === to}<td class="self"></td>
-          {:else if !link || !responds(from)}<td class="soft">Unknown</td>
-          {:else if link.Connected && (findMentor(to) ?? from) !== from}<td class="soft">{findMentor(to)} feeds {to}</td>
+          {:else if !link || !responds(from)}<td class="muted">Unknown</td>
+          {:else if link.Connected && (findMentor(to) ?? from) !== from}<td class="muted">{findMentor(to)} feeds {to}</td>
           {:else}
             <td class:late={!link.Connected || link.LagInMs >= SLOW_MS}>
               <b>{!link.Connected ? "No connection" : link.LagInMs ? formatDuration(link.LagInMs) : "0 s"}</b>
-              <div class="soft small">
+              <div class="muted small">
                 {link.Pending ? `${formatCount(link.Pending)} pending, ${formatBytes(link.PendingBytes)}` : "Nothing pending"}
               </div>
             </td>
@@ -54,7 +54,7 @@
   </tbody>
 </table>
 {#each linksWithReason as link (link.From + " " + link.To)}<p>
-    <b>{link.From} → {link.To}</b> <span class="soft">{link.Reason}</span>
+    <b>{link.From} → {link.To}</b> <span class="muted">{link.Reason}</span>
   </p>{/each}
 
 <style>

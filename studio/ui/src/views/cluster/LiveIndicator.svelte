@@ -26,7 +26,7 @@
   <span class="tag warn" title={polled.failure ? errorMessage(polled.failure) : undefined}>
     Last seen {formatClock(polled.receivedAt).slice(0, 8)}
   </span>
-{:else}<span class="live soft small"><i></i>Live</span>{/if}
+{:else}<span class="live muted small"><i></i>Live</span>{/if}
 
 <style>
   .live {

@@ -27,7 +27,7 @@
 </script>
 
 <Dialog title="Add node" {close} {submit}>
-  <p class="soft">The node must be running, and have no databases.</p>
+  <p class="muted">The node must be running, and have no databases.</p>
   <label class="field">
     <span>URL</span>
     <input class="input" bind:value={url} placeholder="http://10.0.0.2:8080" autocomplete="off" />

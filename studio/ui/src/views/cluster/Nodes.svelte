@@ -67,7 +67,7 @@
   }
 </script>
 
-<div class="sideways">
+<div class="scroll-x">
   <table class="plain">
     <thead>
       <tr>
@@ -84,7 +84,7 @@
           <td class="name">
             <NodeBadge tag={n.Tag} {nodes} />
             {#if n.Tag === status.NodeTag}{nodeHost(n)}{:else}<a href="{n.Url}/studio/#/cluster">{nodeHost(n)}</a>{/if}
-            {#if hasMixedVersions && n.Version}<div class="soft small">Version {n.Version}</div>{/if}
+            {#if hasMixedVersions && n.Version}<div class="muted small">Version {n.Version}</div>{/if}
           </td>
           <td>{n.Role}</td>
           <td><span class="tag {nodeState.tone}">{nodeState.label}</span></td>
@@ -118,7 +118,7 @@
           <tr class="details">
             <td colspan="10">
               {#if !n.Responds}
-                <div class="soft">
+                <div class="muted">
                   {n.LastHeard ? `Last seen ${formatAgo(n.LastHeard)}.` : `Not seen since node ${status.NodeTag} started.`}
                   {n.Error ?? ""}
                 </div>

@@ -72,7 +72,7 @@
                 {#each decisions.value.ObserverLog as d, i (i)}
                   {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
                   <tr>
-                    <td class="soft when">{formatTime(d.Date)}</td>
+                    <td class="muted when">{formatTime(d.Date)}</td>
                     <td>{d.Database}</td>
                     <td>
                       {#if d.Node}<NodeBadge tag={d.Node} />{/if}
@@ -85,7 +85,7 @@
             </table>
           </HorizontalScroll>
         </section>
-      {:else}<p class="soft">No decisions yet. They appear here when a node fails or a replica catches up.</p>{/if}
+      {:else}<p class="muted">No decisions yet. They appear here when a node fails or a replica catches up.</p>{/if}
     </div>
   {:else if decisions.failure}<ErrorMessage error={decisions.failure} />{/if}
 </div>

@@ -90,13 +90,13 @@
       <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{database.ReplicationFactor}</b></span>
       <label class="check">
         <input type="checkbox" bind:checked={() => pendingDistribution ?? database.DynamicNodesDistribution, setDynamicDistribution} />
-        Dynamic distribution <span class="soft">(replace lost replicas automatically)</span>
+        Dynamic distribution <span class="muted">(replace lost replicas automatically)</span>
       </label>
       <span class="push"><LiveIndicator polled={cluster} /></span>
     </div>
     <div class="body">
       <StatusSummary {...summarizeReplicas(database, status)} />
-      <section class="card sideways">
+      <section class="card scroll-x">
         <table class="plain" aria-label="Replicas">
           <thead>
             <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="hidden-text">Actions</span></th></tr>
@@ -114,10 +114,10 @@
                   {#if nodeState && nodeState.name !== "up"}<span class="tag {nodeState.tone}">{nodeState.label}</span>{/if}
                 </td>
                 <td class="whole">
-                  {#if documentCount === undefined || !node?.Responds}<span class="soft">Unknown</span>
+                  {#if documentCount === undefined || !node?.Responds}<span class="muted">Unknown</span>
                   {:else if mentorDocumentCount && documentCount < mentorDocumentCount}
                     <progress value={documentCount} max={mentorDocumentCount} aria-label="Documents on node {tag}"></progress>
-                    <div class="soft small">{formatCount(documentCount)} of {pluralize(mentorDocumentCount, "document")}</div>
+                    <div class="muted small">{formatCount(documentCount)} of {pluralize(mentorDocumentCount, "document")}</div>
                   {:else}{pluralize(documentCount, "document")}{/if}
                 </td>
                 <td>
@@ -161,7 +161,7 @@
   </div>
   {#if adding}
     <FormDialog title="Add replica" submitLabel="Add replica" onSubmit={add} close={() => (adding = null)}>
-      <p class="soft">The mentor sends all data to the new replica, which becomes a member when it is up to date.</p>
+      <p class="muted">The mentor sends all data to the new replica, which becomes a member when it is up to date.</p>
       <label class="field">
         <span>Node</span>
         <select class="input" bind:value={adding.node}>

@@ -79,8 +79,6 @@ export interface Database {
   Links: Link[];
 }
 
-
-
 export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
 
 export const replicaNodes = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];

@@ -76,7 +76,7 @@
   {@const draft = configuration.draft!}
   <section>
     <h2>Document compression</h2>
-    <p class="soft">
+    <p class="muted">
       The server trains a dictionary on similar documents and compresses each of them with it. This saves disk space and costs some CPU
       time. Existing documents stay as they are until they are written again.
     </p>
@@ -120,9 +120,9 @@
           </tbody>
         </table>
       </HorizontalScroll>
-      <p class="soft small">Documents of 2 KiB and more are always compressed, with a faster method that saves less.</p>
+      <p class="muted small">Documents of 2 KiB and more are always compressed, with a faster method that saves less.</p>
     {:else if sizes.value}
-      <p class="soft">No collections yet. You can choose one before it has documents.</p>
+      <p class="muted">No collections yet. You can choose one before it has documents.</p>
     {/if}
     {#if may("admin") && !draft.CompressAllCollections}
       <AddCollection existing={rows.map((row) => row.name)} add={(name) => (addedCollections.push(name), setCompressed(name, true))} />

@@ -76,7 +76,7 @@
   <div class="both">
     {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
     {#if ids?.length === 0 && !currentRoute.query.id}
-      <p class="soft">No conflicts.</p>
+      <p class="muted">No conflicts.</p>
     {:else if ids}
       <nav aria-label="Documents in conflict">
         {#each ids as id (id)}

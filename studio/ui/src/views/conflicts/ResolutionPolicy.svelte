@@ -52,7 +52,7 @@
 <Dialog title="Conflict resolution" width={680} {close} submit={save}>
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if scripts}
-    <p class="soft">A script gets the conflicting versions in <code>docs</code> and returns the document, or <code>null</code> to pass.</p>
+    <p class="muted">A script gets the conflicting versions in <code>docs</code> and returns the document, or <code>null</code> to pass.</p>
     {#each scripts as script, i (script)}
       <div class="line">
         <input class="input" aria-label="Collection" placeholder="Collection" required bind:value={script.collection} />

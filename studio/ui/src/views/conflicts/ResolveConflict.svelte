@@ -128,7 +128,7 @@
 <div class="view">
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if versions?.length === 0}
-    <p class="soft"><a href={link("document", { id })}>{id}</a> is not in conflict.</p>
+    <p class="muted"><a href={link("document", { id })}>{id}</a> is not in conflict.</p>
     {#if text !== proposal.text}<div class="body tight">
         <Editor label="Your unsaved version" language="json" value={text} readonly />
       </div>{/if}
@@ -151,7 +151,7 @@
           <header>
             <label class="check" title="Compare with the resolved version">
               <input type="radio" value={i} bind:group={comparedIndex} />
-              {titles[i]} <span class="soft small" title={v.changeVector}>{formatTime(v.modified)}</span>
+              {titles[i]} <span class="muted small" title={v.changeVector}>{formatTime(v.modified)}</span>
             </label>
             {#if may("write")}<button
                 class="button"
@@ -162,7 +162,7 @@
               </button>{/if}
           </header>
           {#if v.text}<div class="text"><Editor label="Text of version {i + 1}" language="json" value={v.text} readonly /></div>{:else}<p
-              class="soft"
+              class="muted"
             >
               The document was deleted.
             </p>{/if}

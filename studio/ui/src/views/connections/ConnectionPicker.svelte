@@ -51,7 +51,7 @@
 </script>
 
 <label class="check">
-  <span class="soft">Connection string</span>
+  <span class="muted">Connection string</span>
   <select class="input" required {form} bind:value={() => current?.Name ?? name ?? "", selectConnection}>
     {#if !current}<option value={name ?? ""}>{name || (connections?.length === 0 ? "None yet" : "Choose one")}</option>{/if}
     {#each connections ?? [] as c (c.Name)}<option value={c.Name}>{c.Name} ({findSystem(c).title})</option>{/each}

@@ -64,7 +64,9 @@
 <div class="view">
   <div class="bar">
     <button class="button main" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
-    <span class="soft">Secrets stay in the cluster. Tasks only name a connection string, so their definitions fit every environment.</span>
+    <span class="muted">
+      Secrets stay in the cluster. Tasks refer to a connection string by name, so one definition works in every environment.
+    </span>
   </div>
   {#if stored.failure}<ErrorMessage error={stored.failure} />{/if}
   <div class="body">
@@ -87,7 +89,7 @@
                 <td class="long">{location}</td>
                 <td>
                   {#each dependents ?? [] as t (t.Name)}<a href={taskLink(t)}>{t.Name}</a>{/each}
-                  {#if dependents?.length === 0}<span class="soft">No task</span>{/if}
+                  {#if dependents?.length === 0}<span class="muted">No task</span>{/if}
                 </td>
                 <td class="buttons">
                   <button class="button bare" aria-label="Test {c.Name}" onclick={() => test(c)}>Test</button>
@@ -97,8 +99,8 @@
                   <button
                     class="button bare danger"
                     aria-label="Delete {c.Name}"
-                    title={dependents?.length ? "Tasks use it" : undefined}
-                    disabled={Boolean(dependents?.length)}
+                    title={dependents?.length ? "Cannot be deleted while tasks use it" : undefined}
+                    disabled={serverWide || Boolean(dependents?.length)}
                     onclick={() => (deleting = c)}
                   >
                     Delete
@@ -112,7 +114,7 @@
       </HorizontalScroll>
     {:else if stored.value}
       <h2>No connection strings yet</h2>
-      <p class="soft">A connection string has the address and credentials of another system, for ETL, queue sinks and replication.</p>
+      <p class="muted">A connection string has the address and credentials of another system, for ETL, queue sinks and replication.</p>
     {/if}
   </div>
 </div>
@@ -130,7 +132,7 @@
     onConfirm={() => remove(deleting!)}
     close={() => (deleting = null)}
   >
-    <p class="long"><b>{deleting.Name}</b> is deleted with its secrets.</p>
+    <p class="long"><b>{deleting.Name}</b> and its secrets will be deleted.</p>
   </Confirm>
 {/if}
 

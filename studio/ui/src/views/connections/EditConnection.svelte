@@ -74,7 +74,7 @@
     </label>
   {/if}
   {#key systemIndex}<FieldsForm fields={system.fields} bind:settings={forms[systemIndex]!} />{/key}
-  {#if system.help && (stored || system.defaults.Type === "Olap")}<p class="soft small">{system.help}</p>{/if}
+  {#if system.help && (stored || system.defaults.Type === "Olap")}<p class="muted small">{system.help}</p>{/if}
   <div class="test">
     <button type="button" class="button" onclick={test}>Test connection</button>
     <!-- An error stays visible while the user corrects the settings. -->

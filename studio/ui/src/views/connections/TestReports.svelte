@@ -19,19 +19,19 @@
 </script>
 
 <div role="status">
-  {#if testRun.busy}<p class="soft">Testing…</p>
+  {#if testRun.busy}<p class="muted">Testing…</p>
   {:else if testRun.failure}<p class="bad">{errorMessage(testRun.failure)}</p>
   {:else if testRun.result?.some((r) => !r.Reachable)}
     {#each distinct((r) => r.Error) as error (error)}<p class="bad">Can't connect: {error}</p>{/each}
   {:else if testRun.result}
     <p class={missing.length ? "warn" : "good"}>
       Connected to {distinct((r) => r.Server).join(", ") || "the target"}{missing.length ? ", but something is missing:" : "."}
-      {#if guarantees.length && !missing.length}<span class="soft">Delivery is {guarantees.join(" or ")}.</span>{/if}
+      {#if guarantees.length && !missing.length}<span class="muted">Delivery is {guarantees.join(" or ")}.</span>{/if}
     </p>
     {#if missing.length}<ul>
         {#each missing as text (text)}<li>{text}</li>{/each}
       </ul>{/if}
-    {#each distinct((r) => r.Note) as note (note)}<p class="soft small">{note}</p>{/each}
+    {#each distinct((r) => r.Note) as note (note)}<p class="muted small">{note}</p>{/each}
   {/if}
 </div>
 

@@ -106,12 +106,12 @@
 {#if server.databases?.length === 0 && !may("operator")}
   <section class="first">
     <h2>No databases for you yet</h2>
-    <p class="soft">Ask an operator for access to a database.</p>
+    <p class="muted">Ask an operator for access to a database.</p>
   </section>
 {:else if server.databases?.length === 0}
   <section class="first">
     <h2>No databases yet</h2>
-    <p class="soft">Create a database, or explore Rookery with a sample store of about 1,000 documents.</p>
+    <p class="muted">Create a database, or explore Rookery with a sample store of about 1,000 documents.</p>
     <p>
       <button class="button main" onclick={() => (creating = true)}>Create database</button>
       <button class="button" disabled={busy} onclick={createSampleDatabase}>Use sample data</button>
@@ -189,7 +189,7 @@
                 </td>
                 <td class="number">{formatSize(stats)}</td>
               {:else}
-                <td colspan="4" class="soft">…</td>
+                <td colspan="4" class="muted">…</td>
               {/if}
               <td>
                 {#if !isRestoring(database)}<BackupStatusLink {database} />{/if}
@@ -209,7 +209,7 @@
               </td>
             </tr>
           {:else}
-            <tr><td colspan="7" class="soft">No databases match “{filter}”.</td></tr>
+            <tr><td colspan="7" class="muted">No databases match “{filter}”.</td></tr>
           {/each}
         </tbody>
       </table>

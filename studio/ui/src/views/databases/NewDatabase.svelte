@@ -64,7 +64,7 @@
       <span>Encryption key</span>
       <code class="key">{key}</code>
       <p><button type="button" class="button" onclick={() => copy(key)}>Copy key</button></p>
-      <p class="soft">This key is shown only once. Without it, you can't read the data on another machine.</p>
+      <p class="muted">This key is shown only once. Without it, you can't read the data on another machine.</p>
       <label class="check"><input type="checkbox" bind:checked={keySaved} /> I have saved the key in a safe place</label>
     </div>
   {/if}

@@ -63,14 +63,14 @@
       <b>{replicas.length === 1 ? "This is the last copy." : "These are the last copies."}</b> No replica will be left.
     </p>{/if}
 {:else if cluster.failure}<p class="bad">Couldn't check the replicas: {errorMessage(cluster.failure)}</p>
-{:else if !cluster.value}<p class="soft">Checking the replicas…</p>{/if}
+{:else if !cluster.value}<p class="muted">Checking the replicas…</p>{/if}
 {#if backup?.LastProven}
   <p>
     Last proven backup: {formatTime(backup.LastProven)} ({formatAgo(backup.LastProven)}).{node
       ? ""
       : " Backups stay in their targets. If they are encrypted, you need their key."}
   </p>
-{:else}<p class={remainingNodes.length ? "soft" : "bad"}>{database} has no proven backup.</p>{/if}
+{:else}<p class={remainingNodes.length ? "muted" : "bad"}>{database} has no proven backup.</p>{/if}
 
 <style>
   table.plain :is(th, td) {

@@ -117,7 +117,7 @@
       </label>
     {:else if files}
       <label class="check">
-        <span class="soft">They belong in</span>
+        <span class="muted">They belong in</span>
         <select class="input" bind:value={() => folder, (name) => ((folder = name), compare())}>
           <option value="" disabled>Choose a folder</option>
           {#each FOLDERS as name (name)}<option>{name}</option>{/each}
@@ -140,9 +140,9 @@
         <section class="card flush" aria-label={change.File || change.Name}>
           <header>
             <span class="tag {ACTIONS[change.Action].tone}">{change.Action}</span>
-            <b>{change.Name}</b> <span class="soft mono">{change.File}</span>
-            {#if change.Action === "Keep"}<p class="soft">Only the database has it.</p>{:else if change.Note}<p
-                class={change.Action === "Refused" ? "bad" : "soft"}
+            <b>{change.Name}</b> <span class="muted mono">{change.File}</span>
+            {#if change.Action === "Keep"}<p class="muted">Only the database has it.</p>{:else if change.Note}<p
+                class={change.Action === "Refused" ? "bad" : "muted"}
               >
                 {change.Note}
               </p>{/if}
@@ -150,17 +150,17 @@
           {#if change.Diff && change.Action !== "Keep"}
             <div class="diff">
               {#each change.Diff.trimEnd().split("\n").slice(2) as line, i (i)}<pre
-                  class:soft={line[0] === "@"}
+                  class:muted={line[0] === "@"}
                   class:added={line[0] === "+"}
                   class:removed={line[0] === "-"}>{line}</pre>{/each}
             </div>
           {/if}
         </section>
       {/each}
-    {:else if testRun.busy}<p class="soft" role="status">Comparing…</p>
+    {:else if testRun.busy}<p class="muted" role="status">Comparing…</p>
     {:else}
       <h2>Take definitions from one environment to the next</h2>
-      <p class="soft intro">
+      <p class="muted intro">
         Indexes, tasks, subscriptions, backups and settings are small JSON files for version control, without secrets. Download them from
         one database, and compare them with another. Nothing changes until you apply them. <code>rookery definitions</code> does the same in
         a <a href={manualLink("operate/environments.md")}>deployment</a>.

@@ -62,7 +62,7 @@
       <button class="button" disabled={!draft.stored || uploading !== ""} onclick={() => input!.click()}>
         <Upload size={14} /> Add files
       </button>
-      <span class="soft">{uploading ? `Uploading ${uploading}…` : ""}</span>
+      <span class="muted">{uploading ? `Uploading ${uploading}…` : ""}</span>
       <input
         type="file"
         multiple
@@ -79,7 +79,7 @@
         <tr>
           <td>
             <a href={apiUrl(path, { id: draft.id, name: attachment.Name }).href} download={attachment.Name}>{attachment.Name}</a>
-            <div class="soft small">{attachment.ContentType}</div>
+            <div class="muted small">{attachment.ContentType}</div>
           </td>
           <td class="number">{formatBytes(attachment.Size)}</td>
           <td class="act">
@@ -93,7 +93,7 @@
           </td>
         </tr>
       {:else}
-        <tr><td class="soft">No attachments.</td></tr>
+        <tr><td class="muted">No attachments.</td></tr>
       {/each}
     </tbody>
   </table>

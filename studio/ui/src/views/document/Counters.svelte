@@ -94,7 +94,7 @@
         </td>
       </tr>
     {:else}
-      <tr><td class="soft">No counters.</td></tr>
+      <tr><td class="muted">No counters.</td></tr>
     {/each}
   </tbody>
 </table>

@@ -47,7 +47,7 @@
 
 <div class="view">
   <div class="bar">
-    {#if collection}<a href={link("documents", { collection })}>{collection}</a><span class="soft">/</span>{/if}
+    {#if collection}<a href={link("documents", { collection })}>{collection}</a><span class="muted">/</span>{/if}
     <b class="id" title={id}>{id}</b>
     {#if draft.dirty}<span class="tag warn">Unsaved</span>{/if}
     <span class="push"></span>

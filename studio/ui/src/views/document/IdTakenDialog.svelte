@@ -10,7 +10,7 @@
 
 <Dialog title="This ID is taken" {close}>
   <p>A document with the ID <b>{id}</b> already exists. Do you want to open it?</p>
-  <p class="soft">It opens in a new tab. Your document was not saved, and stays here.</p>
+  <p class="muted">It opens in a new tab. Your document was not saved, and stays here.</p>
   {#snippet actions()}
     <button type="button" class="button" onclick={onChangeId}>Change the ID</button>
     <a class="button main" href={link("document", { id })} target="_blank" onclick={() => setTimeout(close)}>Open document</a>

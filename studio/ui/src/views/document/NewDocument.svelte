@@ -76,7 +76,7 @@
         spellcheck="false"
       />
     </label>
-    <span class="soft">{idHint}</span>
+    <span class="muted">{idHint}</span>
     <button class="button main push" disabled={draft.busy || !draft.loaded} onclick={save}>Save</button>
   </div>
   {#if draft.failure}<ErrorMessage error={draft.failure} />{/if}

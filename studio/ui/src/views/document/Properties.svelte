@@ -18,7 +18,7 @@
     <dt>Collection</dt>
     <dd>{metadata["@collection"] ?? "@empty"}</dd>
     <dt>Modified</dt>
-    <dd>{formatTime(metadata["@last-modified"])} <span class="soft">{formatAgo(metadata["@last-modified"])}</span></dd>
+    <dd>{formatTime(metadata["@last-modified"])} <span class="muted">{formatAgo(metadata["@last-modified"])}</span></dd>
     <dt>Change vector</dt>
     <dd class="mono">{metadata["@change-vector"]}</dd>
     {#if metadata["@flags"]}
@@ -32,7 +32,7 @@
     <a href={apiUrl(databasePath(draft.db, "docs"), { id: draft.id }).href} target="_blank" rel="noreferrer">View raw JSON</a>
   </p>
 {:else}
-  <p class="soft">This document doesn't exist.</p>
+  <p class="muted">This document doesn't exist.</p>
 {/if}
 
 <style>
@@ -44,7 +44,7 @@
     padding: 14px 16px;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
   }
   dd {
     margin: 0;

@@ -57,12 +57,12 @@
     {#each related ?? [] as r (r.id)}
       <tr>
         <td><a href={link("document", { id: r.id })}>{r.id}</a></td>
-        <td class="soft">{r.path}</td>
+        <td class="muted">{r.path}</td>
       </tr>
     {/each}
   </tbody>
 </table>
-{#if related?.length === 0}<p class="soft">This document doesn't reference other documents.</p>{/if}
+{#if related?.length === 0}<p class="muted">This document doesn't reference other documents.</p>{/if}
 
 <style>
   td {

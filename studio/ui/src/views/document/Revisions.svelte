@@ -49,8 +49,8 @@
     <li>
       <button aria-pressed={changeVector === currentRoute.query.revision} onclick={() => setQuery({ revision: changeVector })}>
         <span>{formatTime(metadata["@last-modified"])}</span>
-        <span class="soft">{flagLabel(metadata)}</span>
-        <span class="soft small">
+        <span class="muted">{flagLabel(metadata)}</span>
+        <span class="muted small">
           {changeVector === draft.stored?.metadata["@change-vector"] ? "Current" : formatAgo(metadata["@last-modified"])}
         </span>
       </button>
@@ -58,7 +58,7 @@
   {/each}
 </ul>
 {#if total === 0}
-  <p class="soft">
+  <p class="muted">
     No revisions. {#if may("admin")}<a href={link("keeping")}>Configure revisions</a>{/if}
   </p>
 {:else if total && total > revisions.length}
@@ -89,7 +89,7 @@
   li button[aria-pressed="true"] {
     background: var(--chosen);
   }
-  li button[aria-pressed="true"] .soft {
+  li button[aria-pressed="true"] .muted {
     color: inherit;
   }
   p {

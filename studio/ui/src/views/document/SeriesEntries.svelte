@@ -118,7 +118,7 @@
 {#if failure}<ErrorMessage error={failure} />{/if}
 {#if chartEntries.length > 1}
   <div class="chart"><Chart label="Time series {name}" {lines} {data} height={170} /></div>
-  {#if total > CHART_ENTRIES_MAX}<p class="soft small">Latest {formatCount(CHART_ENTRIES_MAX)} of {formatCount(total)} entries</p>{/if}
+  {#if total > CHART_ENTRIES_MAX}<p class="muted small">Latest {formatCount(CHART_ENTRIES_MAX)} of {formatCount(total)} entries</p>{/if}
 {/if}
 {#if selected.length > 0}
   <p class="selected">

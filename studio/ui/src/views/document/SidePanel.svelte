@@ -34,7 +34,7 @@
   <div class="tabs" role="tablist">
     {#each tabs as tab (tab.name)}
       <button role="tab" aria-selected={tab === selected} onclick={() => setQuery({ tab: tab.name })}>
-        {tab.title}{#if tab.count}<span class="soft">{tab.count}</span>{/if}
+        {tab.title}{#if tab.count}<span class="muted">{tab.count}</span>{/if}
       </button>
     {/each}
   </div>

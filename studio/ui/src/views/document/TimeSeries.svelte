@@ -54,7 +54,7 @@
   {#if selected}
     {#key selected.Name}<SeriesEntries {draft} name={selected.Name} total={selected.NumberOfEntries} />{/key}
   {:else if !may("write")}
-    <p class="soft">No time series.</p>
+    <p class="muted">No time series.</p>
   {/if}
 </div>
 

@@ -37,14 +37,14 @@
   <nav aria-label="Collections" bind:this={nav}>
     {#if view === "documents"}
       <a href={link(view)} aria-current={ariaCurrent("")}>
-        <span>All documents</span><span class="soft">
+        <span>All documents</span><span class="muted">
           {currentDatabase.stats ? formatCount(currentDatabase.stats.CountOfDocuments) : ""}
         </span>
       </a>
     {/if}
     {#each names as name (name)}
       <a href={link(view, { collection: name })} aria-current={ariaCurrent(name)} title={name}>
-        <span>{name}</span><span class="soft">{formatCount(currentDatabase.collections[name]!)}</span>
+        <span>{name}</span><span class="muted">{formatCount(currentDatabase.collections[name]!)}</span>
       </a>
     {/each}
   </nav>
@@ -86,7 +86,7 @@
   a[aria-current] {
     background: var(--chosen);
   }
-  a[aria-current] .soft {
+  a[aria-current] .muted {
     color: inherit;
   }
   span:first-child {

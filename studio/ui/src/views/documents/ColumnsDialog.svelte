@@ -97,7 +97,7 @@
         {/if}
       </li>
     {:else}
-      <li class="soft">No columns match.</li>
+      <li class="muted">No columns match.</li>
     {/each}
   </ul>
   {#if fieldCount > FIELDS_MAX}<p class="bad" role="alert">

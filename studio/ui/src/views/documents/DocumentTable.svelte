@@ -263,9 +263,9 @@
   {#if pages.failure}<ErrorMessage error={pages.failure} retry={pages.refresh} />{/if}
   {#if isEmpty && !search?.documentsToIndex && !(search?.createsIndex && !search.index)}
     {#if isFiltered || search?.isStale}
-      <p class="none soft">No documents match{search?.isStale ? " so far" : ""}.</p>
+      <p class="none muted">No documents match{search?.isStale ? " so far" : ""}.</p>
     {:else if collection}
-      <p class="none soft">No documents in {collection}.</p>
+      <p class="none muted">No documents in {collection}.</p>
     {:else}
       <EmptyDatabase onSampleAdded={pages.refresh} />
     {/if}
@@ -296,7 +296,7 @@
       <button tabindex="-1" aria-label="Preview {row.id}" onclick={() => (previewId = row.id)}><Eye size={14} /></button>
     </span>
   {:else if column.key === "@contents"}
-    <span class="soft">{cellText(row, column.key)}</span>
+    <span class="muted">{cellText(row, column.key)}</span>
   {:else if isField(column.key)}
     <CellValue value={row.values.get(column.key)} rowId={row.id} {references} {active} />
   {:else}
@@ -359,7 +359,7 @@
     padding: 0 4px;
     border: 0;
     background: none;
-    color: var(--soft);
+    color: var(--muted);
     opacity: 0;
     cursor: pointer;
   }

@@ -20,7 +20,7 @@
   }
 </script>
 
-<p class="soft">
+<p class="muted">
   This database is empty.
   {#if may("write")}
     Create a <a href={link("document", { new: "@empty" })}>document</a>{#if may("admin")},

@@ -84,10 +84,10 @@
       {#if may("admin")}<button class="button danger" disabled={selected.size === 0 || busy} onclick={() => (purging = true)}>
           Delete permanently
         </button>{/if}
-      <span class="soft">{selected.size > 0 ? `${pluralize(selected.size, "document")} selected` : ""}</span>
+      <span class="muted">{selected.size > 0 ? `${pluralize(selected.size, "document")} selected` : ""}</span>
     </div>{/if}
   {#if pages.failure}<ErrorMessage error={pages.failure} retry={pages.refresh} />{/if}
-  {#if pages.loaded && pages.count === 0}<p class="soft">The revisions bin is empty.</p>{/if}
+  {#if pages.loaded && pages.count === 0}<p class="muted">The revisions bin is empty.</p>{/if}
   <div class="rows" hidden={pages.loaded && pages.count === 0}>
     <Grid
       label="Deleted documents"

@@ -73,14 +73,14 @@
   <DryRunResults
     {testRun}
     inputKey={JSON.stringify(testedDefinition)}
-    placeholder="A dry run shows exactly what the script makes of your documents. It sends nothing."
+    placeholder="A dry run shows exactly what the script produces from your documents. It sends nothing."
   >
     {#snippet summary({ Documents, deleted })}
       {@const failed = Documents.filter((d) => d.Error).length}
       {@const passed = Documents.length - failed}
       {@const rows = Documents.reduce((sum, d) => sum + (d.Error ? 0 : d.Rows), 0)}
       <b>Nothing is sent.</b>
-      <span class="soft">
+      <span class="muted">
         {#if Documents.length === 0}These collections have no documents.
         {:else if passed && deleted}This is what deleting {pluralize(passed, "document")} would send.
         {:else if passed}{pluralize(passed, "document")} {passed === 1 ? "becomes" : "become"} {pluralize(rows, unit)}.{/if}

@@ -18,13 +18,13 @@
   <h3>
     <span class="tag">{step.Action}</span>
     {step.Target}
-    {#if step.Rows.length}<span class="soft small">{pluralize(step.Rows.length, "row")}</span>{/if}
+    {#if step.Rows.length}<span class="muted small">{pluralize(step.Rows.length, "row")}</span>{/if}
   </h3>
-  {#if step.Headers}<pre class="soft">{Object.entries(step.Headers)
+  {#if step.Headers}<pre class="muted">{Object.entries(step.Headers)
         .map(([name, value]) => `${name}: ${value}`)
         .join("\n")}</pre>{/if}
   {#if step.Text}<pre>{formatIfJson(step.Text)}</pre>{/if}
-  {#if step.Parameters.length}<pre class="soft">Parameters: {step.Parameters.join(", ")}</pre>{/if}
+  {#if step.Parameters.length}<pre class="muted">Parameters: {step.Parameters.join(", ")}</pre>{/if}
   {#if rows.length}
     <HorizontalScroll>
       <table class="plain">
@@ -36,7 +36,7 @@
         <tbody>
           {#each rows as row, i (i)}
             <tr>
-              {#each row as value, j (j)}<td class:number={isNumber(value)} class:soft={value === "null"}>
+              {#each row as value, j (j)}<td class:number={isNumber(value)} class:muted={value === "null"}>
                   <div>{displayValue(value)}</div>
                 </td>{/each}
             </tr>

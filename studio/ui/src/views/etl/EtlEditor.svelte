@@ -111,7 +111,7 @@
       {#snippet source(transform)}
         {#if !transform.ApplyToAllDocuments}
           <label class="check collections">
-            <span class="soft">Collections</span>
+            <span class="muted">Collections</span>
             <ListInput
               placeholder="Orders, Companies"
               list={id}
@@ -152,7 +152,7 @@
               bind:value={() => draft.current.RunFrequency ?? "", (cron) => (draft.current.RunFrequency = cron)}
               nextRuns={undefined}
             />
-            <p class="soft small">Times are in UTC. Without a schedule, the task runs every hour.</p>
+            <p class="muted small">Times are in UTC. Without a schedule, the task runs every hour.</p>
           </section>
         {/if}
         <section class="card"><FieldsForm fields={type.options} bind:settings={draft.current} /></section>

@@ -40,7 +40,7 @@
       <input class="input name" aria-label="Name of {label}" placeholder="Name" autocomplete="off" bind:value={target[spec.name]} />
       {#if spec.id}
         <label class="check">
-          <span class="soft">{spec.id.label}</span><input class="input id" autocomplete="off" bind:value={target[spec.id.property]} />
+          <span class="muted">{spec.id.label}</span><input class="input id" autocomplete="off" bind:value={target[spec.id.property]} />
         </label>
       {/if}
       {#each Object.entries(spec.flags) as [flag, flagLabel] (flag)}
@@ -50,7 +50,11 @@
         </label>
       {/each}
       {#if hasRouting && spec.routingKey && target.SendDeletes}<label class="check">
-          <span class="soft">Routing key of deletes</span><input class="input id" autocomplete="off" bind:value={target[spec.routingKey]} />
+          <span class="muted">Routing key of deletes</span><input
+            class="input id"
+            autocomplete="off"
+            bind:value={target[spec.routingKey]}
+          />
         </label>{/if}
       {#if may("admin")}
         <button class="button bare icon" aria-label="Remove {label}" onclick={() => (targets = targets!.filter((t) => t !== target))}>

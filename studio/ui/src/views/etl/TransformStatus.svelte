@@ -57,7 +57,7 @@
       {/snippet}
       <TaskDetails status={transform} now={stats.receivedAt} />
       <h3>
-        Recent batches {#if transform.BatchSize}<span class="soft small">
+        Recent batches {#if transform.BatchSize}<span class="muted small">
             up to {pluralize(transform.BatchSize, "document")} in the next one
           </span>{/if}
       </h3>
@@ -85,10 +85,10 @@
             </tbody>
           </table>
         </HorizontalScroll>
-      {:else if !transform.BatchSize && task?.Owner}<p class="soft">
+      {:else if !transform.BatchSize && task?.Owner}<p class="muted">
           Only the owner, node {task.Owner}, knows them while the transform runs.
         </p>
-      {:else}<p class="soft">None since the transform started.</p>{/if}
+      {:else}<p class="muted">None since the transform started.</p>{/if}
     </Card>
   {/each}
 </CardStack>

@@ -118,7 +118,7 @@
               {STEPS[step][0]} <span>{formatDuration(hoveredBatch.steps[step]!)}</span>
             </p>
           {/each}
-          <p class="soft small">
+          <p class="muted small">
             {#if hoveredBatch.batches > 1}{pluralize(hoveredBatch.batches, "batch", "batches")} shown together.{:else}Outcome: {END_REASONS[
                 hoveredBatch.endedBy
               ]}.{/if}
@@ -153,7 +153,7 @@
                 </td>{/each}
             </tr>
           {:else}
-            <tr><td colspan="5" class="soft">No indexing activity yet. New batches appear here live.</td></tr>
+            <tr><td colspan="5" class="muted">No indexing activity yet. New batches appear here live.</td></tr>
           {/each}
         </tbody>
       </table>

@@ -33,7 +33,7 @@ export interface Index {
 // values that the maps have loaded. Store writes the output documents of a map-reduce index.
 export const STEPS = {
   Remove: ["Remove", "--bad"],
-  Refer: ["Follow references", "--soft"],
+  Refer: ["Follow references", "--muted"],
   Read: ["Read", "--flush"],
   Map: ["Map", "--sync"],
   Reduce: ["Reduce", "--key"],

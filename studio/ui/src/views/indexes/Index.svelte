@@ -119,7 +119,7 @@
   {#if loadError}<ErrorMessage error={loadError} />{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if definition && isAuto}
-    <p class="note soft">Queries created this auto-index. The server extends or removes it as queries change.</p>
+    <p class="note muted">Queries created this auto-index. The server extends or removes it as queries change.</p>
     <div class="whole"><Editor label="Definition as JSON" language="json" readonly value={formatJson(JSON.stringify(definition))} /></div>
   {:else if definition}
     <div class="body">

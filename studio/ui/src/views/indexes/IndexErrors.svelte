@@ -65,7 +65,7 @@
             <td><pre class="mono">{e.Error}</pre></td>
           </tr>
         {:else}
-          {#if errors}<tr><td colspan="5" class="soft">No indexing errors.</td></tr>{/if}
+          {#if errors}<tr><td colspan="5" class="muted">No indexing errors.</td></tr>{/if}
         {/each}
       </tbody>
     </table>

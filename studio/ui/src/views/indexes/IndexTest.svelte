@@ -124,7 +124,7 @@
           <button role="tab" aria-selected={t === tab} onclick={() => setQuery({ test: t.key })}>{t.title}</button>
         {/each}
       </div>
-      <span class="small soft">
+      <span class="small muted">
         From {pluralize(result.documents, "document")}{#if result.truncated}, truncated{/if}. Nothing was saved.
       </span>
     </div>
@@ -147,7 +147,7 @@
       {:else if tab.rows.length}
         {#key tab.rows}<ResultTable sampleRows={tab.rows} count={tab.rows.length} row={(i) => tab.rows[i]} />{/key}
       {:else}
-        <p class="none soft">No results.</p>
+        <p class="none muted">No results.</p>
       {/if}
     </div>
   {/if}

@@ -82,7 +82,7 @@
   <div class="bar">
     {#if may("write")}<a class="button main" href={link("index")}><Plus size={15} /> New index</a>{/if}
     {#if visibleSelected.length && may("admin")}
-      <span class="soft">{pluralize(visibleSelected.length, "index", "indexes")} selected</span>
+      <span class="muted">{pluralize(visibleSelected.length, "index", "indexes")} selected</span>
       <button class="button" onclick={() => runCommand("stop", "pause")}>Pause</button>
       <button class="button" onclick={() => runCommand("start", "resume")}>Resume</button>
       <button class="button" onclick={() => runCommand("disable")}>Disable</button>
@@ -151,7 +151,7 @@
               {#if index.LockMode !== "Unlock"}<span class="tag">Locked</span>{/if}
               {#if index.Priority !== "Normal"}<span class="tag">{index.Priority} priority</span>{/if}
             </td>
-            <td class="soft type">{INDEX_TYPE_LABELS[index.Type] ?? index.Type}</td>
+            <td class="muted type">{INDEX_TYPE_LABELS[index.Type] ?? index.Type}</td>
             <td class="state">
               {#if index.State === "Error"}<a class="tag bad" href={link("index-errors", { name: index.Name })}>Error</a>
               {:else if index.Status !== "Running"}<span class="tag warn">{index.Status}</span>
@@ -167,12 +167,12 @@
                   {formatCount(index.ErrorsCount)}
                 </a>{:else}0{/if}
             </td>
-            <td class="soft when">{index.LastQueryingTime ? formatAgo(index.LastQueryingTime) : "never"}</td>
+            <td class="muted when">{index.LastQueryingTime ? formatAgo(index.LastQueryingTime) : "never"}</td>
           </tr>
         {:else}
           {#if indexes}
             <tr>
-              <td colspan="7" class="soft">
+              <td colspan="7" class="muted">
                 {filter ? "No indexes match the filter." : "No indexes yet. Queries create the auto-indexes they need."}
               </td>
             </tr>

@@ -83,7 +83,7 @@
       {#each terms as term (term)}
         <li><a href={link("query", { q: queryForTerm(term) })} title={term}>{term}</a></li>
       {:else}
-        <li class="soft">No terms.</li>
+        <li class="muted">No terms.</li>
       {/each}
     </ol>
     {#if !reachedEnd && terms.length}<button class="button" onclick={() => loadMore(terms.at(-1)!, terms)}>Load more</button>{/if}

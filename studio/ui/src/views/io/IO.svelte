@@ -160,7 +160,7 @@
         ["--journal", "Journal"],
         ["--flush", "Flush"],
         ["--sync", "Sync"],
-        ...(environments.some((env) => env.hasOtherEvents) ? [["--soft", "Other"] as [string, string]] : []),
+        ...(environments.some((env) => env.hasOtherEvents) ? [["--muted", "Other"] as [string, string]] : []),
       ]}
     >
       {#each environments as env (env)}
@@ -183,13 +183,13 @@
           <p class:bad={event.failed}>
             <b>{EVENT_TYPES[event.type]?.name}</b>
             {event.size ? formatBytes(event.size) : ""} in {formatDuration(event.duration)}{event.failed ? ", failed" : ""}<br /><span
-              class="soft small"
+              class="muted small"
             >
               {event.file}
             </span>
           </p>
         {/each}
-        {#if hoveredEvents.length > 4}<p class="soft">and {formatCount(hoveredEvents.length - 4)} more</p>{/if}
+        {#if hoveredEvents.length > 4}<p class="muted">and {formatCount(hoveredEvents.length - 4)} more</p>{/if}
       {/snippet}
     </TimelineArea>
     {#if lost}<p class="warn">{pluralize(lost, "operation")} skipped to keep up.</p>{/if}
@@ -253,7 +253,7 @@
               <td class="number">{formatDuration(event.duration)}</td>
             </tr>
           {:else}
-            <tr><td colspan="6" class="soft">No disk writes in this range. New writes appear here live.</td></tr>
+            <tr><td colspan="6" class="muted">No disk writes in this range. New writes appear here live.</td></tr>
           {/each}
         </tbody>
       </table>

@@ -59,14 +59,14 @@
               {formatClock(parseTimestamp(stall.Start))}
             </button>
           </td>
-          <td class="cause">{stall.Index ? `${name} ${stall.Index}` : name} <span class="soft">{explanation}</span></td>
+          <td class="cause">{stall.Index ? `${name} ${stall.Index}` : name} <span class="muted">{explanation}</span></td>
           <td class="number">{formatCount(stall.Commands)}</td>
           <td class="number">{stall.Size ? formatBytes(stall.Size) : ""}</td>
           <td class="number">{formatDuration(stall.Duration)}</td>
         </tr>
       {:else}
         <tr>
-          <td colspan="5" class="soft">
+          <td colspan="5" class="muted">
             {stalls.value
               ? "No commit took 10 ms or longer in the last 10 minutes."
               : stalls.failure

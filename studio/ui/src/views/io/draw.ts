@@ -8,7 +8,7 @@ import { endTime, TRACKS, eventTrack, type Environment, type Event, type Track }
 export const LANE_HEIGHT = 20; // in pixels
 const GAP = 3; // the space above each lane
 
-const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--soft" };
+const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--muted" };
 
 // visibleTracks returns the tracks to draw for env.
 export const visibleTracks = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.hasOtherEvents);

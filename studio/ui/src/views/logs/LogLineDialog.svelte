@@ -39,7 +39,7 @@
     overflow: auto;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
   }
   dd {
     margin: 0;

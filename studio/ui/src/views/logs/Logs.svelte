@@ -89,7 +89,7 @@
         <input type="checkbox" checked={onlyThisDatabase} onchange={(e) => setQuery({ own: e.currentTarget.checked })} /> Only {currentRoute.database}
       </label>
     {/if}
-    <span class="soft small">
+    <span class="muted small">
       {formatCount(tail.rows.length)} of {pluralize(tail.total, "line")}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
     {#if lost}<span class="warn small">{pluralize(lost, "line")} skipped to keep up</span>{/if}
@@ -99,7 +99,7 @@
     <a class="button" href={apiUrl("admin/logs/download").href} download="rookery-log.zip"><Download size={14} /> Download</a>
   </div>
   {#if tail.rows.length === 0}
-    <p class="none soft">{tail.total ? "No lines match." : "No log lines yet. New lines appear here live."}</p>
+    <p class="none muted">{tail.total ? "No lines match." : "No log lines yet. New lines appear here live."}</p>
   {/if}
   <div class="rows" hidden={tail.rows.length === 0}>
     <Grid
@@ -146,7 +146,7 @@
     margin-left: 12px;
   }
   i {
-    color: var(--soft);
+    color: var(--muted);
     font-style: normal;
   }
 </style>

@@ -67,13 +67,7 @@
   </div>
   <div class="halves">
     <nav aria-label="Pages of the manual">
-      <input
-        class="input"
-        type="search"
-        placeholder="Search the manual"
-        aria-label="Search the manual"
-        bind:value={search}
-      />
+      <input class="input" type="search" placeholder="Search the manual" aria-label="Search the manual" bind:value={search} />
       {#if search.trim()}
         <SearchResults {pages} query={search} />
       {:else}

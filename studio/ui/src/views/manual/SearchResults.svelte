@@ -12,16 +12,19 @@
 </script>
 
 {#await loadSections(pages)}
-  <p class="soft">Searching…</p>
+  <p class="muted">Searching…</p>
 {:then sections}
   {@const matches = searchSections(sections, query)}
-  <p class="soft small" role="status">
+  <p class="muted small" role="status">
     {pluralize(matches.length, "result")}{matches.length > SHOWN_MAX ? `; the first ${SHOWN_MAX} are shown` : ""}
   </p>
   {#each matches.slice(0, SHOWN_MAX) as { page, title, anchor, excerpt } (`${page.path}#${anchor}`)}
     <div>
       <a href={link("manual", { page: page.path, at: anchor })}>{title}</a>
-      <span class="soft small">{#if anchor}<b>{page.title}:</b>{/if} {excerpt[0]}<mark>{excerpt[1]}</mark>{excerpt[2]}</span>
+      <span class="muted small">
+        {#if anchor}<b>{page.title}:</b>{/if}
+        {excerpt[0]}<mark>{excerpt[1]}</mark>{excerpt[2]}
+      </span>
     </div>
   {/each}
 {:catch error}

@@ -73,7 +73,7 @@ const RENAMED: Record<string, string> = {
   "studio-subscriptions.md": "reference/studio.md",
   "studio-tasks.md": "reference/studio.md",
   "subscriptions-cli.md": "develop/subscriptions.md",
-  "tables.md": "integrate/import.md"
+  "tables.md": "integrate/import.md",
 };
 
 // findPage returns the page with the given path. So that bookmarks keep working, it also finds a

@@ -99,7 +99,7 @@
   {:else if results}
     <div class="halves">
       <div class="results">
-        <p class="soft small">
+        <p class="muted small">
           {#if documentId}
             {results.list.length ? `${documentId} contributes to:` : `${documentId} doesn't contribute to any result.`}
           {:else}
@@ -113,7 +113,7 @@
             <li>
               <button aria-current={path.key === key} onclick={() => setQuery({ key: path.key, through: "" })}>
                 <b>{formatKey(path)}</b>
-                <span class="soft small">{path.result ? describeValues(path) : "no result: reduce failed"}</span>
+                <span class="muted small">{path.result ? describeValues(path) : "no result: reduce failed"}</span>
               </button>
             </li>
           {/each}
@@ -124,7 +124,7 @@
           {#if tree.nodes.length}
             <ReduceTree {tree} {documentId} open={(number) => setQuery({ key, through: number })} />
           {:else}
-            <p class="none soft">This index only counts and sums, so it stores no map results.</p>
+            <p class="none muted">This index only counts and sums, so it stores no map results.</p>
           {/if}
           {#if tree.row && !tree.nodes.length}
             <p class="none">{documentId} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.</p>

@@ -77,7 +77,7 @@
               {:else if item.document}
                 <a href={link("document", { id: item.document })}>{item.document}</a>
               {:else}
-                <span class="soft">#{formatCount(item.number)}</span>
+                <span class="muted">#{formatCount(item.number)}</span>
               {/if}
             </td>
             {#each visibleFields(node) as field (field)}
@@ -110,7 +110,7 @@
   }
   caption {
     height: 24px;
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     text-align: left;
     white-space: nowrap;
@@ -124,7 +124,7 @@
     white-space: nowrap;
   }
   th {
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     font-weight: 550;
     text-align: left;

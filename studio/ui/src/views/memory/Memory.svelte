@@ -12,7 +12,7 @@
   ];
   const CPU: Line[] = [
     { name: "This server", color: "--accent" },
-    { name: "Machine", color: "--soft" },
+    { name: "Machine", color: "--muted" },
   ];
   const GOROUTINES: Line[] = [{ name: "Goroutines", color: "--flush" }];
   const PAUSES: Line[] = [{ name: "GC pause per second", color: "--sync" }];

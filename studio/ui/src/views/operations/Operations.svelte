@@ -47,7 +47,7 @@
       {#each states as s (s.name)}
         {@const n = s.name ? matching.filter((operation) => operation.State.Status === s.name).length : matching.length}
         <button class="button bare" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
-          {s.title} <span class="soft">{formatCount(n)}</span>
+          {s.title} <span class="muted">{formatCount(n)}</span>
         </button>
       {/each}
     </div>
@@ -76,13 +76,13 @@
         {/if}
       </div>
     {:else}
-      <p class="soft">
+      <p class="muted">
         {operations.list.length
           ? "No operations match."
           : "No operations in the last hour. Patches, imports, exports and compactions appear here."}
       </p>
     {/each}
-    {#if visible.length > VISIBLE_MAX}<p class="soft">And {pluralize(visible.length - VISIBLE_MAX, "older operation")}.</p>{/if}
+    {#if visible.length > VISIBLE_MAX}<p class="muted">And {pluralize(visible.length - VISIBLE_MAX, "older operation")}.</p>{/if}
   </div>
 </div>
 
@@ -94,7 +94,7 @@
   [aria-pressed="true"] {
     background: var(--chosen);
   }
-  [aria-pressed="true"] .soft {
+  [aria-pressed="true"] .muted {
     color: inherit;
   }
   .body {
@@ -110,7 +110,7 @@
   }
   summary {
     width: fit-content;
-    color: var(--soft);
+    color: var(--muted);
     cursor: pointer;
   }
   details[open] summary {

@@ -121,7 +121,7 @@
   {#if testResult}
     <PatchTestResult result={testResult} />
   {:else if !failure && !startedOperation}
-    <p class="hint soft">Test previews the patch on one document without saving anything.</p>
+    <p class="hint muted">Test previews the patch on one document without saving anything.</p>
   {/if}
 </div>
 

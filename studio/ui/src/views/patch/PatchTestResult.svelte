@@ -24,7 +24,7 @@
     {result.status === "NotModified" ? "No changes to" : "Changes"}
     <a href={link("document", { id: result.id })}>{result.id}</a>. Nothing was saved.
   {/if}
-  <span class="soft">The query matches {pluralize(result.total, "document")}{result.isStale ? " so far; its index is stale" : ""}.</span>
+  <span class="muted">The query matches {pluralize(result.total, "document")}{result.isStale ? " so far; its index is stale" : ""}.</span>
 </p>
 {#if result.before}
   <div class="tried">

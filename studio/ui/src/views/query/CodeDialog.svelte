@@ -38,7 +38,7 @@
       {/each}
     </div>
     <div role="tabpanel" tabindex="0" aria-label={selected.title}><pre>{selected.text}</pre></div>
-    <p class="soft small">Requires: {selected.needs}</p>
+    <p class="muted small">Requires: {selected.needs}</p>
   {:else}
     <p class="bad" role="alert">{failure}</p>
   {/if}

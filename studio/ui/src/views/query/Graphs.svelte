@@ -11,13 +11,13 @@
 </script>
 
 <div class="graphs">
-  {#if graphs.length > CHARTS_MAX}<p class="soft small">First {CHARTS_MAX} of {formatCount(graphs.length)} time series</p>{/if}
+  {#if graphs.length > CHARTS_MAX}<p class="muted small">First {CHARTS_MAX} of {formatCount(graphs.length)} time series</p>{/if}
   <div class="cards">
     {#each graphs.slice(0, CHARTS_MAX) as { row, id, column, lines, data }, i (i)}
       <section class="card">
         <h2>
           {#if id}<a href={link("document", { id })}>{id}</a>{:else}Row {row}{/if}
-          <span class="soft">{column}</span>
+          <span class="muted">{column}</span>
         </h2>
         <Chart axis={(v) => String(Number(v.toPrecision(6)))} label="{column} of {id || `row ${row}`} over time" {lines} {data} />
       </section>

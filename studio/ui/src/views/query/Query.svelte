@@ -154,7 +154,7 @@
   {#if run?.failure}<ErrorMessage error={run.failure} />{/if}
   {#if run?.busy}
     {#await slowNoticeDelay() then}
-      <p class="none soft" role="status">
+      <p class="none muted" role="status">
         Running the query…
         {#if currentDatabase.stats?.Indexes.some((i) => i.IsStale)}
           It may be waiting for an index to finish building. <a href={link("indexes")}>View progress</a>
@@ -209,7 +209,7 @@
               row={run!.row}
               onVisibleRange={run!.setVisibleRange}
               {columnFilter}
-            />{/key}{:else}<p class="none soft">No results.</p>{/if}
+            />{/key}{:else}<p class="none muted">No results.</p>{/if}
       {:else if tab!.key === "facets"}
         <Facets facets={facets!} />
       {:else if tab!.key === "json"}

@@ -57,7 +57,7 @@
 </script>
 
 <div class="places">
-  <p class="soft small">
+  <p class="muted small">
     {pluralize(locations.length, "location")} in the first {pluralize(rows, "result")}
     <button class="button bare" onclick={() => zoomSteps--}>Zoom in</button>
     <button class="button bare" onclick={() => zoomSteps++}>Zoom out</button>
@@ -89,7 +89,7 @@
   }
   path {
     fill: var(--hover);
-    stroke: var(--soft);
+    stroke: var(--muted);
   }
   circle {
     fill: var(--accent);

@@ -34,7 +34,7 @@
         <select class="input" aria-label="Collection" bind:value={selected}>
           {#each names as name (name)}<option>{name}</option>{/each}
         </select>
-        <span class="soft">A query that filters, sorts or groups creates an auto-index if it needs one.</span>
+        <span class="muted">A query that filters, sorts or groups creates an auto-index if it needs one.</span>
       </header>
       {#await loadSchema(db, selected, SAMPLE_SIZE) then schema}
         <div class="samples">
@@ -49,7 +49,7 @@
   {:else if currentDatabase.stats}
     <EmptyDatabase />
     <section>
-      <p class="soft">Once it has documents, this page suggests queries for them. A query looks like this:</p>
+      <p class="muted">Once it has documents, this page suggests queries for them. A query looks like this:</p>
       <pre class="card">{"from Orders\nwhere ShipTo.Country = 'France' and Freight > 100\norder by OrderedAt desc"}</pre>
     </section>
   {/if}

@@ -77,7 +77,11 @@
       />{/if}
   </div>
   <div class="message"><Editor label="Message" language="json" bind:value={message} submit={run} /></div>
-  <DryRunResults {testRun} {inputKey} placeholder="A dry run shows the documents that the script makes of a message. It stores nothing.">
+  <DryRunResults
+    {testRun}
+    {inputKey}
+    placeholder="A dry run shows the documents that the script creates from a message. It stores nothing."
+  >
     {#snippet summary()}<b>Nothing is stored.</b>{/snippet}
     {#snippet details({ commands, output, error })}
       <ScriptOutcome title="Message" text={pluralize(commands.length, "command")} {error} {output} />

@@ -93,7 +93,7 @@ put("orders/" + this.Id, {
     >
       {#snippet source(s)}
         <label class="check queues">
-          <span class="soft">{draft.current.BrokerType === "Kafka" ? "Topics" : "Queues"}</span>
+          <span class="muted">{draft.current.BrokerType === "Kafka" ? "Topics" : "Queues"}</span>
           <ListInput placeholder="orders, returns" bind:value={s.Queues} />
         </label>
         {#if draft.current.BrokerType === "Kafka"}

@@ -61,7 +61,7 @@
             <tr>
               <td>
                 <b>{access.Name}</b>
-                <div class="soft small mono" title={access.Thumbprint}>{access.Thumbprint.slice(0, 12)}</div>
+                <div class="muted small mono" title={access.Thumbprint}>{access.Thumbprint.slice(0, 12)}</div>
               </td>
               <td>{parseMode(hub.Mode).toSink ? pathsText(access, access.AllowedHubToSinkPaths) : "Nothing"}</td>
               <td>{parseMode(hub.Mode).toHub ? pathsText(access, access.AllowedSinkToHubPaths) : "Nothing"}</td>
@@ -77,7 +77,7 @@
     </HorizontalScroll>
     <Pager label="accesses" {start} size={PAGE_SIZE} total={accesses.length} onMove={(to) => (start = to)} />
   {:else if polled.value}
-    <p class="soft">No accesses yet. An access is a certificate that lets one sink connect to this hub, and nothing else.</p>
+    <p class="muted">No accesses yet. An access is a certificate that lets one sink connect to this hub, and nothing else.</p>
   {/if}
 </Card>
 

@@ -22,4 +22,4 @@
     <span>Paths from sink to hub</span><ListInput lines placeholder="orders/oslo/*" bind:value={definition.AllowedSinkToHubPaths} />
   </label>
 {/if}
-<p class="soft small">One on each line: a document ID, or the beginning of one with <code>*</code> after it.</p>
+<p class="muted small">One on each line: a document ID, or the beginning of one with <code>*</code> after it.</p>

@@ -90,7 +90,7 @@
       {#if source === "upload"}<input type="file" aria-label="Certificate file" accept=".pem,.crt,.cer,.der" bind:files />{/if}
     {/if}
     <AllowedPaths bind:definition={access} mode={hub.Mode} />
-    {#if !hub.WithFiltering}<p class="soft small">Without any paths, the sink replicates all documents.</p>{/if}
+    {#if !hub.WithFiltering}<p class="muted small">Without any paths, the sink replicates all documents.</p>{/if}
   </FormDialog>
 {/if}
 

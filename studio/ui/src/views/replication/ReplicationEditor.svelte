@@ -46,7 +46,7 @@
 
 {#snippet delay()}
   <TimeSpanInput label="Delay" placeholder="None" bind:value={definition.DelayReplicationFor} />
-  <p class="soft small">Changes wait this long before they are sent, which leaves time to stop a mistake.</p>
+  <p class="muted small">Changes wait this long before they are sent, which leaves time to stop a mistake.</p>
 {/snippet}
 
 <TaskLayout
@@ -60,7 +60,7 @@
       <CardStack form>
         {#if isHub}
           <section class="card">
-            <p class="soft">
+            <p class="muted">
               Sinks connect to a hub, so only this cluster needs an open port. Save the hub, then give each sink an access.
             </p>
             {@render direction()}
@@ -86,7 +86,7 @@
           <section class="card">{@render delay()}</section>
         {:else if isSink}
           <section class="card">
-            <p class="soft">A sink connects to the hub in the database of its connection string. This cluster needs no open port.</p>
+            <p class="muted">A sink connects to the hub in the database of its connection string. This cluster needs no open port.</p>
             <label class="field short">
               <span>Name of the hub</span>
               <input
@@ -102,11 +102,11 @@
           <section class="card"><SinkCertificate bind:sink={draft.current} /></section>
           <section class="card">
             <AllowedPaths bind:definition={draft.current} {mode} />
-            <p class="soft small">Without paths, the sink takes all that the hub allows.</p>
+            <p class="muted small">Without paths, the sink takes all that the hub allows.</p>
           </section>
         {:else}
           <section class="card">
-            <p class="soft">
+            <p class="muted">
               Sends every change of this database to the one in the connection string. For both ways, create the same task there too.
             </p>
             {@render delay()}

@@ -33,7 +33,7 @@
     bind:settings={sink}
   />
 {/if}
-<p class="soft small">
+<p class="muted small">
   The PFX file of an access of the hub. A hub that is not secured needs none. Test connection doesn't use it: save the sink to see whether
   the hub accepts it.
   {#if isStored}<button class="link" onclick={() => (sink.CertificateWithPrivateKey = sink.CertificatePassword = null)}>

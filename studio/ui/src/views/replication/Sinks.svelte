@@ -28,7 +28,7 @@
               <td>{sink.AccessName}</td><td>{sink.DestinationUrl}</td><td>{MODES[parseMode(sink.Mode).name]}</td><td>
                 {formatTime(sink.Since)}
               </td><td>
-                {formatCount(sink.Lag)}{#if sink.HeldTombstones}<div class="soft small">
+                {formatCount(sink.Lag)}{#if sink.HeldTombstones}<div class="muted small">
                     Holds back {pluralize(sink.HeldTombstones, "tombstone")}
                   </div>{/if}
               </td>
@@ -40,5 +40,5 @@
         </tbody>
       </table>
     </HorizontalScroll>
-  {:else if polled.value}<p class="soft">No sink is connected.</p>{/if}
+  {:else if polled.value}<p class="muted">No sink is connected.</p>{/if}
 </Card>

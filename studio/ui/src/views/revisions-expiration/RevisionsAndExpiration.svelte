@@ -78,7 +78,7 @@
 
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
   <div class="bar">
-    {#if may("admin")}<button class="button main" disabled={!changed || busy}>Save</button>{:else}<span class="soft">
+    {#if may("admin")}<button class="button main" disabled={!changed || busy}>Save</button>{:else}<span class="muted">
         Changing these settings requires admin access to {db}.
       </span>{/if}
     {#if changed}<span class="tag warn">Unsaved</span>{/if}
@@ -88,7 +88,7 @@
     <fieldset class="body" disabled={!may("admin")}>
       <section>
         <h2>Revisions</h2>
-        <p class="soft">
+        <p class="muted">
           Earlier versions of documents. With both limits set, a revision is deleted when it exceeds both; with none, all are kept.
         </p>
         <HorizontalScroll card>

@@ -66,19 +66,19 @@
 </script>
 
 {#snippet row(q: RunningQuery, isRunning: boolean)}
-  <tr class:soft={!isRunning}>
+  <tr class:muted={!isRunning}>
     <td class="number">{formatDuration(q.DurationInMs)}</td>
     <td title={formatTime(q.StartTime)}>{formatTime(q.StartTime).slice(11)}</td>
     {#if !currentRoute.database}<td><a href={link("running-queries", {}, q.database)}>{q.database}</a></td>{/if}
     <td class="text">
       <a href={link("query", { q: q.QueryInfo.Query }, q.database)} title="Open query"><code>{q.QueryInfo.Query}</code></a>
       {#if q.QueryInfo.IsCut}<span class="tag">Truncated</span>{/if}
-      {#if q.parameters && q.parameters !== "null"}<code class="soft">{q.parameters}</code>{/if}
+      {#if q.parameters && q.parameters !== "null"}<code class="muted">{q.parameters}</code>{/if}
     </td>
     <td>
-      {#if q.IndexName?.startsWith("collection/")}<span class="soft">None, scans {q.IndexName.slice("collection/".length)}</span>
+      {#if q.IndexName?.startsWith("collection/")}<span class="muted">None, scans {q.IndexName.slice("collection/".length)}</span>
       {:else if q.IndexName}<a href={link("index", { name: q.IndexName }, q.database)}>{q.IndexName}</a>
-      {:else if isRunning}<span class="soft">Waiting for index</span>{/if}
+      {:else if isRunning}<span class="muted">Waiting for index</span>{/if}
       {#if q.IsStreaming}<span class="tag">Streaming</span>{/if}
     </td>
     <td class="act">
@@ -103,7 +103,7 @@
       <tbody>
         {#each queries ?? [] as q (q.QueryId)}{@render row(q, true)}{/each}
         {#if queries?.length === 0}
-          <tr><td colspan="6" class="soft">No running queries. Queries that take half a second or longer appear here.</td></tr>
+          <tr><td colspan="6" class="muted">No running queries. Queries that take half a second or longer appear here.</td></tr>
         {/if}
         {#each ended as q (q.QueryId)}{@render row(q, false)}{/each}
       </tbody>

@@ -84,7 +84,7 @@
       </label>
     {/if}
     {#if schema && schema.Documents > 0}
-      <span class="push soft" role="status">
+      <span class="push muted" role="status">
         {#if schema.Sampled < schema.Documents}
           Based on a sample of {formatCount(schema.Sampled)} of {pluralize(schema.Documents, "document")}
         {:else}
@@ -102,7 +102,7 @@
     <div class="body tight">
       {#if schema.Truncated}<p class="warn">Some documents are too large or too deeply nested to be described completely.</p>{/if}
       {#if visibleFields.length === 0}
-        <p class="soft">
+        <p class="muted">
           {total === 0 ? `No documents in ${collection}.` : schema.fields.length ? "No fields match." : "These documents have no fields."}
         </p>
       {:else}

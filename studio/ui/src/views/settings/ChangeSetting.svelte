@@ -36,7 +36,7 @@
 </script>
 
 <Dialog title={setting.Key} {close} submit={() => value.trim() && save(value.trim())}>
-  <p class="soft"><Description text={setting.Description} /></p>
+  <p class="muted"><Description text={setting.Description} /></p>
   <label class="field">
     <span>Value for {currentRoute.database}</span>
     <input

@@ -104,14 +104,14 @@
               <td>
                 <code class="key">{setting.Key}</code>
                 {#if !setting.Acts}<span class="tag warn">no effect</span>{/if}
-                <p class="soft small">
+                <p class="muted small">
                   <Description text={setting.Description} />
                 </p>
               </td>
               <td class="value mono">{setting.Value || "–"}</td>
-              <td class="value mono soft default">{setting.Default || "–"}</td>
+              <td class="value mono muted default">{setting.Default || "–"}</td>
               <td>
-                {#if setting.Source === "Default"}<span class="soft">Default</span>{:else}<span class="tag good">
+                {#if setting.Source === "Default"}<span class="muted">Default</span>{:else}<span class="tag good">
                     {sourceLabel(setting)}
                   </span>{/if}
                 {#if setting.Name}<p class="mono small value">{setting.Name}</p>{/if}
@@ -127,7 +127,7 @@
           {/each}
         </tbody>
       </table>
-      {#if visibleSettings.length === 0}<p class="none soft">No settings match.</p>{/if}
+      {#if visibleSettings.length === 0}<p class="none muted">No settings match.</p>{/if}
     {/if}
   </div>
 </div>

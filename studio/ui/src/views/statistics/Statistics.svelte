@@ -103,7 +103,7 @@
           ["Documents", formatCount(progress?.CountOfDocuments ?? stats.CountOfDocuments), link("documents")],
           ["Revisions", formatCount(stats.CountOfRevisionDocuments)],
           ["Attachments", formatCount(stats.CountOfAttachments)],
-          ["Counters", formatCount(stats.CountOfCounterEntries)],
+          ["Counter groups", formatCount(stats.CountOfCounterEntries)],
           ["Time series segments", formatCount(stats.CountOfTimeSeriesSegments)],
           ["Conflicts", formatCount(stats.CountOfDocumentsConflicts), link("conflicts")],
           ["Tombstones", formatCount(stats.CountOfTombstones)],
@@ -142,8 +142,8 @@
               <th class="number">Documents</th>
               <th class="number">Size</th>
               <th class="number">Before compression</th>
-              <th class="number">Revisions</th>
-              <th class="number">Tombstones</th>
+              <th class="number">Size of revisions</th>
+              <th class="number">Size of tombstones</th>
             </tr>
           </thead>
           <tbody>
@@ -158,7 +158,7 @@
               </tr>
             {:else}
               <tr>
-                <td colspan="6" class="soft">
+                <td colspan="6" class="muted">
                   No documents yet. {#if may("write")}<a href={link("document")}>Create the first one</a>.{/if}
                 </td>
               </tr>
@@ -174,7 +174,7 @@
         <table class="plain" aria-label="Indexes">
           <thead>
             <tr>
-              <th>Name</th><th>State</th><th class="number">Entries</th><th class="number">To index</th><th class="number">
+              <th>Name</th><th>State</th><th class="number">Entries</th><th class="number">Pending</th><th class="number">
                 Documents per second
               </th>
             </tr>
@@ -184,7 +184,7 @@
               <tr>
                 <td><a href={link("index", { name: i.Name })}>{i.Name}</a></td>
                 <td>
-                  {#if i.State !== "Normal"}<span class="tag bad">{i.State}</span>
+                  {#if i.State !== "Normal"}<span class="tag" class:bad={i.State !== "Idle"}>{i.State}</span>
                   {:else if i.Paused}<span class="tag">Paused</span>
                   {:else if i.Stale}<span class="tag warn">Stale</span>
                   {:else}<span class="tag good">Up to date</span>{/if}
@@ -194,7 +194,9 @@
                 <td class="number">{formatCount(Math.round(i.MappedPerSecond))}</td>
               </tr>
             {:else}
-              <tr><td colspan="5" class="soft">No indexes yet. Queries create the auto-indexes they need.</td></tr>
+              <tr>
+                <td colspan="5" class="muted">{progress ? "No indexes yet. Queries create the auto-indexes they need." : "Connecting…"}</td>
+              </tr>
             {/each}
           </tbody>
         </table>
@@ -215,7 +217,7 @@
                   <td class="number">{formatCount(t.PagesHeld ?? 0)}</td>
                 </tr>
               {:else}
-                <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
+                <tr><td colspan="4" class="muted">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
               {/each}
             </tbody>
           </table>
@@ -227,7 +229,7 @@
       <HorizontalScroll card>
         <table class="plain" aria-label="Change feed consumers">
           <thead>
-            <tr><th>Consumer</th><th class="number">Position</th><th class="number">Tombstones held back</th><th>Status</th></tr>
+            <tr><th>Consumer</th><th class="number">Position</th><th class="number">Retained tombstones</th><th>Status</th></tr>
           </thead>
           <tbody>
             {#each consumers as c (c.Name)}
@@ -238,7 +240,7 @@
                 <td>{c.Status}</td>
               </tr>
             {:else}
-              <tr><td colspan="4" class="soft">No consumers. Tombstones are removed by the next cleanup.</td></tr>
+              <tr><td colspan="4" class="muted">No consumers. Tombstones are removed by the next cleanup.</td></tr>
             {/each}
           </tbody>
         </table>

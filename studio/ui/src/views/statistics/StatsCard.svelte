@@ -8,7 +8,7 @@
   <dl>
     {#each stats as [name, value, link] (name)}
       <div>
-        <dt class="soft">{name}</dt>
+        <dt class="muted">{name}</dt>
         <dd>
           {#if link}<a href={link}>{value}</a>{:else}{value}{/if}
         </dd>

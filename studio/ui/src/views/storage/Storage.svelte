@@ -110,10 +110,10 @@
   <div class="bar">
     <nav aria-label="Path">
       {#each breadcrumbs as p, i (i)}
-        {#if i > 0}<span class="soft">/</span>{/if}
+        {#if i > 0}<span class="muted">/</span>{/if}
         {#if i < breadcrumbs.length - 1}
           <a href={link("storage", { ...currentRoute.query, in: path.slice(0, i).join("\n") })}>{p.title}</a>
-        {:else}<b>{p.title}</b> <span class="soft">{formatBytes(p.size)}</span>{/if}
+        {:else}<b>{p.title}</b> <span class="muted">{formatBytes(p.size)}</span>{/if}
       {/each}
     </nav>
     {#if conflictUsage?.Count}<span class="tag">
@@ -142,7 +142,7 @@
               <td>
                 {#if p.children}<a href={linkTo(p.name)}>{p.title}</a>{:else}{p.title}{/if}
               </td>
-              <td class="soft">{KIND_LABELS[p.kind]}</td>
+              <td class="muted">{KIND_LABELS[p.kind]}</td>
               <td class="number">{p.entries === undefined ? "" : formatCount(p.entries)}</td>
               <td class="number">{p.pages ? formatCount(p.pages) : ""}</td>
               {#if measured}<td class="number">{p.usedFraction === undefined ? "" : `${Math.round(p.usedFraction * 100)}%`}</td>{/if}

@@ -84,7 +84,7 @@
   }
   .free,
   .upkeep {
-    --tint: var(--soft);
+    --tint: var(--muted);
   }
   span {
     display: block;

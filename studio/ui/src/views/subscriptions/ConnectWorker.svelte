@@ -24,7 +24,7 @@
     {/each}
   </div>
   <div role="tabpanel" aria-label={selected.title}><pre>{selected.text}</pre></div>
-  <p class="soft small">This worker acknowledges what it prints, so other workers don't get those documents.</p>
+  <p class="muted small">This worker acknowledges what it prints, so other workers don't get those documents.</p>
 </Card>
 
 <style>

@@ -18,7 +18,7 @@
 
 <Confirm title="Delete subscription?" confirmLabel="Delete subscription" onConfirm={remove} {close}>
   <p>
-    <b>{subscription.SubscriptionName}</b> is deleted with its position{subscription.DeadLetters
+    <b>{subscription.SubscriptionName}</b> will be deleted with its position{subscription.DeadLetters
       ? ` and ${pluralize(subscription.DeadLetters, "dead letter")}`
       : ""}.
     {#if subscription.Workers.length}This disconnects {pluralize(subscription.Workers.length, "worker")}.{/if}

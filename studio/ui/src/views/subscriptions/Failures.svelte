@@ -97,7 +97,7 @@
 
 {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
 {#if polled.value && total === 0}
-  <p class="soft">
+  <p class="muted">
     {kind === "Dead" ? "No dead letters. A document becomes one when its last try fails." : "No documents are waiting for a retry."}
   </p>
 {:else if polled.value}
@@ -114,7 +114,7 @@
       {/if}
     </div>
   {/if}
-  <div class="sideways">
+  <div class="scroll-x">
     <table class="plain">
       <thead>
         <tr>
@@ -155,7 +155,7 @@
             <td><a href={link("document", { id: failure.Id })}>{failure.Id}</a></td>
             <td class="error">
               <CollapsibleError text={failure.Error} />
-              <div class="soft small" title="Last failed at {formatTime(failure.FailedAt)}">
+              <div class="muted small" title="Last failed at {formatTime(failure.FailedAt)}">
                 {pluralize(failure.Tries, "try", "tries")}, last {formatAgo(failure.FailedAt, polled.receivedAt)}{kind === "Retrying" &&
                 failure.NextTry
                   ? `, ${formatDue(failure.NextTry)}`

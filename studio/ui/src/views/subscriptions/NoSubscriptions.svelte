@@ -13,7 +13,7 @@
 
 <section>
   <h2>No subscriptions yet</h2>
-  <p class="soft">
+  <p class="muted">
     A subscription sends the documents that match a query to your program: first those that exist, then each one that changes. The server
     remembers what you have acknowledged, so you miss nothing while your program or a node is down.
   </p>
@@ -23,10 +23,10 @@
     <li><b>Turn on retries</b> to use it as a queue. Documents that keep failing become dead letters, which you can retry here.</li>
   </ol>
   {#if may("write")}
-    <p class="soft">To watch documents arrive in a terminal:</p>
+    <p class="muted">To watch documents arrive in a terminal:</p>
     <Copyable text={watchCommand(defaultTarget(), query)} noun="command" />
   {:else}
-    <p class="soft">Creating a subscription requires write access.</p>
+    <p class="muted">Creating a subscription requires write access.</p>
   {/if}
 </section>
 

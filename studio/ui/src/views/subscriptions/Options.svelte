@@ -67,7 +67,7 @@
     <label class="field"><span>Ordering key</span><input class="input mono" placeholder="Document ID" bind:value={draft.OrderBy} /></label>
     <DurationInput label="Visibility timeout" placeholder="None" bind:value={draft.VisibilityTimeout} />
   </div>
-  <p class="soft small">
+  <p class="muted small">
     Documents with the same value in the ordering key, such as <code>Company</code>, are processed in order. A batch that isn't acknowledged
     within the timeout is sent again.
   </p>
@@ -85,11 +85,11 @@
     <DurationInput label="First delay" placeholder="1 s" bind:value={draft.RetryAfter} />
     <DurationInput label="Longest delay" placeholder="15 min" bind:value={draft.RetryAfterMax} />
   </div>
-  <p class="soft small">The delay doubles after each failed delivery. After its last try, a document becomes a dead letter.</p>
+  <p class="muted small">The delay doubles after each failed delivery. After its last try, a document becomes a dead letter.</p>
 </Card>
 
 <Card title="Webhook">
-  {#if !may("admin")}<p class="soft">Only administrators of the database can set up a webhook.</p>{/if}
+  {#if !may("admin")}<p class="muted">Only administrators of the database can set up a webhook.</p>{/if}
   {#if may("admin") || draft.hasWebhook}
     <label class="check"><input type="checkbox" bind:checked={draft.hasWebhook} /> Send the documents to a URL instead of workers</label>
     {#if draft.hasWebhook}
@@ -114,7 +114,7 @@
         </label>
         <label class="field"><span>Previous secret name</span><input class="input" bind:value={draft.Webhook.PreviousSecretName} /></label>
       </div>
-      <p class="soft small">
+      <p class="muted small">
         Requests are signed with this secret from the secret store, or from the secrets directory of an unsecured server. While you rotate
         it, name the previous one too.
       </p>

@@ -24,13 +24,13 @@
     {/if}
   {/snippet}
   {#if errors.length === 0}
-    <p class="soft">No errors.</p>
+    <p class="muted">No errors.</p>
   {:else}
     <ul>
       {#each expanded ? newest : newest.slice(0, COLLAPSED_COUNT) as e, i (i)}
         <li>
           <CollapsibleError text={e.Message} />
-          <p class="soft small">
+          <p class="muted small">
             {#if e.Id}<a href={link("document", { id: e.Id })}>{e.Id}</a>,{/if}
             <span title={formatTime(e.At)}>{formatAgo(e.At)}</span>{e.Node ? ` on node ${e.Node}` : ""}
           </p>

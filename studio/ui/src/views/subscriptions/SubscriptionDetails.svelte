@@ -108,7 +108,7 @@
   <div class="view">
     <div class="bar">
       <span class="path">
-        <a href={link("subscriptions")}>Subscriptions</a> <span class="soft">/</span> <b>{subscription.SubscriptionName}</b>
+        <a href={link("subscriptions")}>Subscriptions</a> <span class="muted">/</span> <b>{subscription.SubscriptionName}</b>
       </span>
       <span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span>
       <span class="push"><LiveIndicator polled={status} /></span>

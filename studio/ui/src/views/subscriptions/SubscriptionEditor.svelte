@@ -75,13 +75,13 @@
 <div class="view">
   <div class="bar">
     <span class="path">
-      <a href={link("subscriptions")}>Subscriptions</a> <span class="soft">/</span>
+      <a href={link("subscriptions")}>Subscriptions</a> <span class="muted">/</span>
       {#if saved}<a href={link("subscription", { name: saved.SubscriptionName })}>{saved.SubscriptionName}</a>{:else}<b>
           New subscription
         </b>{/if}
     </span>
     {#if mayChange(saved)}
-      <span class="push soft small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
+      <span class="push muted small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
       <button class="button main" form="subscription" disabled={busy || !canSave}>Save</button>
     {:else}<span class="push tag" title="You can test changes, but not save them">Read-only</span>{/if}
   </div>
@@ -101,7 +101,7 @@
               hint="from Orders as o where o.Freight > 100 select {'{'} Company: o.Company {'}'}"
             />
           </div>
-          <p class="soft small">
+          <p class="muted small">
             Use <code>from</code>, <code>where</code>, <code>select</code>, <code>include</code> and <code>declare function</code>.
             Conditions are RQL or JavaScript. For revisions, write <code>from Orders (Revisions = true)</code>.
           </p>

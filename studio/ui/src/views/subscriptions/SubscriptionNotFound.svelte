@@ -7,7 +7,7 @@
 
 <section>
   <h2>There is no subscription “{name}”</h2>
-  <p class="soft">It may have been renamed or deleted. <a href={link("subscriptions")}>Go to subscriptions</a></p>
+  <p class="muted">It may have been renamed or deleted. <a href={link("subscriptions")}>Go to subscriptions</a></p>
 </section>
 
 <style>

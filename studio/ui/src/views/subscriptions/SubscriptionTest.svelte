@@ -124,15 +124,15 @@
     <textarea class="input mono" rows="3" aria-label="Document IDs" placeholder="Document IDs, one per line" bind:value={ids}></textarea>
   {/if}
   <p role="status">
-    {#if controller}<span class="soft">Testing…</span>
+    {#if controller}<span class="muted">Testing…</span>
     {:else if result}
       <b>{summary(result)}</b>
-      <span class="soft">
+      <span class="muted">
         {result.complete ? "" : "There are more."}
         {result.query === draft.Query ? "Nothing was saved." : "The query has changed since."}
       </span>
     {:else if !failure}
-      <span class="soft">
+      <span class="muted">
         See what workers would get, without saving or sending anything. Press {formatShortcut("mod+Enter")} in the query.
       </span>
     {/if}
@@ -159,9 +159,9 @@
         </li>
       {/each}
       {#each result.skipped as id (id)}<li>
-          {id} <span class="soft small">doesn't match, or {result.complete ? "doesn't exist" : "wasn't tested"}</span>
+          {id} <span class="muted small">doesn't match, or {result.complete ? "doesn't exist" : "wasn't tested"}</span>
         </li>{/each}
-      {#if result.includes.length}<li><span class="soft">Included:</span> {result.includes.join(", ")}</li>{/if}
+      {#if result.includes.length}<li><span class="muted">Included:</span> {result.includes.join(", ")}</li>{/if}
     </ul>
   {/if}
 </Card>

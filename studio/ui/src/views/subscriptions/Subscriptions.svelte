@@ -94,7 +94,7 @@
           <option value="lag">Longest lag first</option>
         </select>
       {/if}
-      <span class="soft">
+      <span class="muted">
         {matching.length < subscriptions.length ? `${formatCount(matching.length)} of ` : ""}{pluralize(
           subscriptions.length,
           "subscription",
@@ -108,9 +108,9 @@
         <NoSubscriptions />
       {:else}
         <StatusSummary {...summarizeSubscriptions(subscriptions)} />
-        <section class="card sideways">
+        <section class="card scroll-x">
           {#if matching.length === 0}
-            <p class="soft">No subscriptions match “{filter}”.</p>
+            <p class="muted">No subscriptions match “{filter}”.</p>
           {:else}
             <table class="plain">
               <thead>
@@ -137,24 +137,26 @@
                     </td>
                     <td class="state"><span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span></td>
                     <td data-label="Owner">
-                      {#if subscription.Owner}<NodeBadge tag={subscription.Owner} />{/if}<span class="soft small">
+                      {#if subscription.Owner}<NodeBadge tag={subscription.Owner} />{/if}<span class="muted small">
                         {formatOwnerReason(subscription.OwnerReason)}
                       </span>
                     </td>
                     <td class="number" data-label="Workers">
-                      <span class:soft={!subscription.Workers.length}>{formatCount(subscription.Workers.length - waiting)}</span>
-                      {#if waiting}<div class="soft small">{formatCount(waiting)} waiting</div>{/if}
+                      <span class:muted={!subscription.Workers.length}>{formatCount(subscription.Workers.length - waiting)}</span>
+                      {#if waiting}<div class="muted small">{formatCount(waiting)} waiting</div>{/if}
                     </td>
                     <td class="number lag" data-label="Lag">
-                      {#if !subscription.Lag}<span class="soft">Unknown</span>
-                      {:else if subscription.Lag.Documents === 0}<span class="soft">None</span>
+                      {#if !subscription.Lag}<span class="muted">Unknown</span>
+                      {:else if subscription.Lag.Documents === 0}<span class="muted">None</span>
                       {:else}{formatSeconds(subscription.Lag.Seconds)}
-                        <div class="soft small">{formatLagDocuments(subscription.Lag)}</div>{/if}
+                        <div class="muted small">{formatLagDocuments(subscription.Lag)}</div>{/if}
                     </td>
-                    <td class="number" data-label="Per second"><span class:soft={!rate}>{rate === null ? "–" : formatRate(rate)}</span></td>
+                    <td class="number" data-label="Per second">
+                      <span class:muted={!rate}>{rate === null ? "–" : formatRate(rate)}</span>
+                    </td>
                     <td class="number" data-label="Dead letters">
-                      <span class={subscription.DeadLetters ? "tag bad" : "soft"}>{formatCount(subscription.DeadLetters)}</span>
-                      {#if subscription.Retrying}<div class="soft small">{formatCount(subscription.Retrying)} retrying</div>{/if}
+                      <span class={subscription.DeadLetters ? "tag bad" : "muted"}>{formatCount(subscription.DeadLetters)}</span>
+                      {#if subscription.Retrying}<div class="muted small">{formatCount(subscription.Retrying)} retrying</div>{/if}
                     </td>
                     <td class="buttons">
                       {#if mayChange(subscription)}
@@ -243,7 +245,7 @@
     }
     td[data-label]::before {
       display: block;
-      color: var(--soft);
+      color: var(--muted);
       font-size: var(--small);
       content: attr(data-label);
     }

@@ -38,7 +38,7 @@
   <pre>{definition.Query}</pre>
   <dl>
     {#each options as [name, value] (name)}
-      <dt class="soft">{name}</dt>
+      <dt class="muted">{name}</dt>
       <dd>{value}</dd>
     {/each}
   </dl>

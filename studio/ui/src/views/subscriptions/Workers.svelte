@@ -45,12 +45,12 @@
     {#if mayDrop && subscription.Workers.length > 1}<button class="button" onclick={() => (dropping = {})}>Drop all workers</button>{/if}
   {/snippet}
   {#if subscription.Workers.length === 0}
-    <p class="soft">
+    <p class="muted">
       None connected.{subscription.LastBatchAckTime ? ` The last batch was acknowledged ${formatAgo(subscription.LastBatchAckTime)}.` : ""}
     </p>
   {:else}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
-    <div class="sideways" tabindex="0">
+    <div class="scroll-x" tabindex="0">
       <table class="plain">
         <thead>
           <tr>
@@ -62,10 +62,10 @@
           <!-- Workers choose their own IDs, so the IDs may not be unique. -->
           {#each subscription.Workers.slice(start, start + PAGE_SIZE) as worker, i (`${i} ${worker.Id}`)}
             <tr>
-              <td class="who">
+              <td class="wrap-anywhere">
                 {worker.Id}
                 {#if worker.Waiting}<span class="tag">Waiting</span>{/if}
-                <div class="soft small" title="Connected at {formatTime(worker.ConnectedAt)}">
+                <div class="muted small" title="Connected at {formatTime(worker.ConnectedAt)}">
                   {[worker.Protocol, worker.Address, `connected ${formatAgo(worker.ConnectedAt)}`].filter(Boolean).join(", ")}
                 </div>
               </td>
@@ -93,15 +93,15 @@
     onConfirm={drop}
     {close}
   >
-    <p class="who">
-      {#if dropping.id}<b>{dropping.id}</b> is disconnected, and doesn't{:else}They are disconnected, and don't{/if} reconnect automatically.
-      Documents in flight go to the next worker.
+    <p class="wrap-anywhere">
+      {#if dropping.id}<b>{dropping.id}</b>
+      {:else}All workers{/if} will be disconnected, and won't reconnect automatically. Documents in flight go to the next worker.
     </p>
   </Confirm>
 {/if}
 
 <style>
-  .who {
+  .wrap-anywhere {
     min-width: 100px;
     overflow-wrap: anywhere;
   }

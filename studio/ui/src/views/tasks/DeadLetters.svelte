@@ -86,7 +86,7 @@
     {/snippet}
     {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
     {#if polled.value && total === 0}
-      <p class="soft">No dead letters. A {noun} that fails is listed here, and the others go on.</p>
+      <p class="muted">No dead letters. A {noun} that fails is listed here, and processing continues with the others.</p>
     {:else if total && draft.isChanged}<p class="warn">A retry runs the saved script. Save your changes first.</p>{/if}
     <ul>
       {#each polled.value?.Results ?? [] as deadLetter (`${deadLetter.Transform} ${deadLetter.Id} ${deadLetter.ChangeVector}`)}
@@ -95,7 +95,7 @@
             {#if noun === "document" && !deadLetter.Deleted}<a href={link("document", { id: deadLetter.Id })}>
                 {deadLetter.Id}
               </a>{:else}{deadLetter.Id}{/if}
-            <div class="soft small" title={formatTime(deadLetter.FailedAt)}>
+            <div class="muted small" title={formatTime(deadLetter.FailedAt)}>
               {deadLetter.Deleted ? "Deleted, " : ""}{deadLetter.Transform}, {formatAgo(deadLetter.FailedAt, polled.receivedAt)}
             </div>
             {#if deadLetter.Retrying}<span class="tag">Waits for its retry</span>{/if}
@@ -105,7 +105,7 @@
             <div>
               <CollapsibleError text={deadLetter.Error} />
               {#if deadLetter.Input}<details>
-                  <summary class="soft">Input</summary>
+                  <summary class="muted">Input</summary>
                   <pre>{formatIfJson(deadLetter.Input)}</pre>
                 </details>{/if}
             </div>

@@ -40,7 +40,7 @@
     <div class="view">
       <div class="bar">
         <label class="check">
-          <span class="soft">Saved at</span>
+          <span class="muted">Saved at</span>
           <select class="input" bind:value={selected}>
             {#each earlier as { Etag, At }, i (Etag)}<option value={i}>{formatTime(At)}</option>{/each}
           </select>
@@ -53,7 +53,7 @@
         labels={["Earlier definition", "Saved definition"]}
       />
     </div>
-  {:else}<p class="soft">No earlier definitions. The last few are kept when you change the task.</p>{/if}
+  {:else}<p class="muted">No earlier definitions. The last few are kept when you change the task.</p>{/if}
 {:catch e}<ErrorMessage error={e} />{/await}
 
 <style>

@@ -23,11 +23,11 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
 <div class="body" tabindex="0" role="group" aria-label="Results" aria-busy={testRun.busy}>
   <p role="status">
-    {#if testRun.busy}<span class="soft">Running…</span>
+    {#if testRun.busy}<span class="muted">Running…</span>
     {:else if testRun.result}
       {@render summary(testRun.result)}
       {#if testRun.inputKey !== inputKey}<span class="tag warn">Changed since this run</span>{/if}
-    {:else if !testRun.failure}<span class="soft">{placeholder}</span>{/if}
+    {:else if !testRun.failure}<span class="muted">{placeholder}</span>{/if}
   </p>
   {#if testRun.failure}<pre class="bad" role="alert">{errorMessage(testRun.failure)}</pre>{/if}
   {#if testRun.result}{@render details(testRun.result)}{/if}

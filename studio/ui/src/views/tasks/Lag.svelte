@@ -9,11 +9,11 @@
   let { lag, now }: { lag: Lag | null; now: number } = $props();
 </script>
 
-{#if !lag}<span class="soft">Not measured</span>
-{:else if lag.Items === 0}<span class="soft">Up to date</span>
+{#if !lag}<span class="muted">Not measured</span>
+{:else if lag.Items === 0}<span class="muted">Up to date</span>
 {:else}
   <div>{formatCount(lag.Items)}{lag.More ? "+" : ""} {lag.Items === 1 ? "item" : "items"}</div>
-  {#if lag.Since}<div class="soft small">
+  {#if lag.Since}<div class="muted small">
       {formatSeconds(Math.max(0, Math.round((now - parseTimestamp(lag.Since)) / 1000)))} behind
     </div>{/if}
 {/if}

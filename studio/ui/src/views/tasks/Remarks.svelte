@@ -24,13 +24,13 @@
 
 {#if reason}<CollapsibleError text={reason} />{/if}
 {#if waitSeconds !== null && !row.task.Paused}
-  <div class="soft small">Next {row.urgency === 2 ? "try" : "run"} {waitSeconds > 0 ? `in ${formatSeconds(waitSeconds)}` : "now"}</div>
+  <div class="muted small">Next {row.urgency === 2 ? "try" : "run"} {waitSeconds > 0 ? `in ${formatSeconds(waitSeconds)}` : "now"}</div>
 {/if}
 {#if row.deadLetters}<div><a href={taskLink(row.task, "dead-letters")}>{pluralize(row.deadLetters, "dead letter")}</a></div>{/if}
-{#if details?.HeldTombstones}<div class="soft small">Holds back {pluralize(details.HeldTombstones, "tombstone")}</div>{/if}
-{#if details?.Note && taskKind(row.task).group === "Replication"}<div class="soft small">{details.Note}</div>{/if}
+{#if details?.HeldTombstones}<div class="muted small">Holds back {pluralize(details.HeldTombstones, "tombstone")}</div>{/if}
+{#if details?.Note && taskKind(row.task).group === "Replication"}<div class="muted small">{details.Note}</div>{/if}
 {#if error && row.urgency < 2 && now - parseTimestamp(error.At) < RECENT_ERROR_MS}
-  <div class="soft small"><CollapsibleError text="Last error, {formatAgo(error.At, now)} on node {error.Node}: {error.Message}" /></div>
+  <div class="muted small"><CollapsibleError text="Last error, {formatAgo(error.At, now)} on node {error.Node}: {error.Message}" /></div>
 {/if}
 
 <style>

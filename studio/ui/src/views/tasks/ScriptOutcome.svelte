@@ -17,8 +17,8 @@
   </span>
   <div>
     <b>{title}</b>
-    <span class={error ? "bad" : "soft"}>{error ? errorText(error) : text}</span>
-    {#if output?.length}<pre class="soft">{output.join("\n")}</pre>{/if}
+    <span class={error ? "bad" : "muted"}>{error ? errorText(error) : text}</span>
+    {#if output?.length}<pre class="muted">{output.join("\n")}</pre>{/if}
   </div>
 </div>
 

@@ -72,7 +72,7 @@
         <fieldset disabled={!may("admin")}>
           <div>
             <label class="check">
-              <span class="soft">Name</span><input
+              <span class="muted">Name</span><input
                 class="input"
                 autocomplete="off"
                 aria-label="Name of the {noun}"

@@ -16,7 +16,7 @@
     <target.icon size={16} />
     <div>
       <div>{target.title}</div>
-      <div class="soft small" title={target.text}>{target.text}</div>
+      <div class="muted small" title={target.text}>{target.text}</div>
     </div>
   </div>
 </div>
@@ -32,7 +32,7 @@
     --ink: var(--bad);
   }
   .dotted {
-    --ink: var(--soft);
+    --ink: var(--muted);
   }
   i {
     position: relative;

@@ -96,8 +96,8 @@
         <span>Position</span>
         <input class="input" bind:value={restarting.from} placeholder="beginning" autocomplete="off" />
       </label>
-      {#if isSubscription(task) || group === "ETL"}<p class="soft">Enter <code>now</code>, a time in ISO 8601, or a change vector.</p>{/if}
-      {#if task.Position}<p class="soft">It is now at <code>{task.Position}</code>.</p>{/if}
+      {#if isSubscription(task) || group === "ETL"}<p class="muted">Enter <code>now</code>, a time in ISO 8601, or a change vector.</p>{/if}
+      {#if task.Position}<p class="muted">It is now at <code>{task.Position}</code>.</p>{/if}
     {/if}
   </FormDialog>
 {/if}
@@ -119,8 +119,8 @@
   <Confirm title="Delete task?" confirmLabel="Delete task" onConfirm={remove} close={() => (deleting = false)}>
     <p>
       <b>{task.Name}</b>
-      {#if isBackup(task)}makes no more backups. Its files stay.
-      {:else}is deleted with its position and any dead letters. Your documents stay, and so does what it has sent.{/if}
+      {#if isBackup(task)}will make no more backups. Its files are kept.
+      {:else}will be deleted with its position and any dead letters. Your documents stay, and so does what it has sent.{/if}
     </p>
   </Confirm>
 {/if}

@@ -25,10 +25,10 @@
   <dd>{formatCount(status.Processed)}</dd>
   {#if status.DeadLetters != null}<dt>Dead letters</dt>
     <dd>{formatCount(status.DeadLetters)}</dd>{/if}
-  {#if status.HeldTombstones != null}<dt>Tombstones held back</dt>
+  {#if status.HeldTombstones != null}<dt>Retained tombstones</dt>
     <dd>{formatCount(status.HeldTombstones)}</dd>{/if}
   {#if guarantee}<dt>Guarantee</dt>
-    <dd>{guarantee.title}. <span class="soft">{guarantee.text}</span></dd>{/if}
+    <dd>{guarantee.title}. <span class="muted">{guarantee.text}</span></dd>{/if}
   {#if status.Note}<dt>Note</dt>
     <dd>{status.Note}</dd>{/if}
   {#if status.LastError}<dt>Last error, {formatAgo(status.LastError.At, now)}</dt>
@@ -43,7 +43,7 @@
     margin: 0;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
   }
   dd {
     margin: 0;

@@ -101,13 +101,13 @@
 <div class="view">
   <div class="bar">
     <span class="path">
-      <a href={link("tasks")}>Tasks</a> <span class="soft">/</span>
-      <b>{draft.name || "New task"}</b> <span class="soft">{kind.title}</span>
+      <a href={link("tasks")}>Tasks</a> <span class="muted">/</span>
+      <b>{draft.name || "New task"}</b> <span class="muted">{kind.title}</span>
     </span>
     {#if row}<span class="tag {row.tone}" role="status">{row.state}</span>{/if}
     <span class="push"></span>
     {#if row}
-      {#if row.task.Owner}<span class="soft" title={formatOwnerReason(row.task.Why)}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
+      {#if row.task.Owner}<span class="muted" title={formatOwnerReason(row.task.Why)}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
       {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={polled.receivedAt} /></div>{/if}
       <LiveIndicator {polled} />
     {/if}
@@ -119,7 +119,7 @@
   <div class="bar">
     <form id="task" aria-busy={busy} bind:this={form} onsubmit={(e) => (e.preventDefault(), save())}>
       <label class="check">
-        <span class="soft">Name</span>
+        <span class="muted">Name</span>
         <input class="input" required pattern=".*\S.*" autocomplete="off" readonly={!may("admin")} bind:value={draft.current.Name} />
       </label>
     </form>
@@ -133,7 +133,7 @@
         onSelect={onConnectionSelected}
       />
     {:else if row?.task.Target}
-      <span class="path"><span class="soft">Connection string</span> {row.task.ConnectionString} ({row.task.Target.Driver})</span>
+      <span class="path"><span class="muted">Connection string</span> {row.task.ConnectionString} ({row.task.Target.Driver})</span>
     {/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}

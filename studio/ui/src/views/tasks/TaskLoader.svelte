@@ -45,7 +45,7 @@
 {:else if failure instanceof ApiError && failure.status === 404}
   <p>There is no task named <b>{name}</b>. <a href={link("tasks")}>Go to tasks</a></p>
 {:else if failure}<ErrorMessage error={failure} />
-{:else}<p class="soft" role="status">Loading…</p>{/if}
+{:else}<p class="muted" role="status">Loading…</p>{/if}
 
 <style>
   p {

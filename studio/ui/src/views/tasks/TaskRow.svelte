@@ -47,10 +47,10 @@
   <td class="owner">
     {#key task.Owner}
       <span>
-        {#if task.Owner}<NodeBadge tag={task.Owner} />{:else}<span class={task.Paused ? "soft" : "bad"}>None</span>{/if}
+        {#if task.Owner}<NodeBadge tag={task.Owner} />{:else}<span class={task.Paused ? "muted" : "bad"}>None</span>{/if}
       </span>
     {/key}
-    {#if task.Owner}<div class="soft small">
+    {#if task.Owner}<div class="muted small">
         {task.State === "Moving" && task.Holder ? `taking over from ${task.Holder}` : formatOwnerReason(task.Why)}
       </div>{/if}
   </td>
@@ -59,12 +59,12 @@
       <kind.icon size={16} />
       <div>
         {#if taskLink(task)}<a href={taskLink(task)}><b>{task.Name}</b></a>{:else}<b>{task.Name}</b>{/if}
-        <div class="soft small">{singleDatabase ? "" : `${task.Database}: `}{describeTask(row, info)}</div>
+        <div class="muted small">{singleDatabase ? "" : `${task.Database}: `}{describeTask(row, info)}</div>
       </div>
     </div>
   </td>
   <td class="target">
-    {#if target}<Target {target} {lineStyle} />{:else if task.Position}<div class="position soft small">
+    {#if target}<Target {target} {lineStyle} />{:else if task.Position}<div class="position muted small">
         Position: {formatPosition(task.Position)}
       </div>{/if}
   </td>
@@ -72,7 +72,7 @@
   <td class="lag" title={task.Position && `Position: ${task.Position}`}>
     <Lag lag={task.Lag} {now} />
     {#if task.Processed && !task.Lag?.Items}
-      <div class="soft small" title={task.LastProgress && `Last ${formatAgo(task.LastProgress, now)}`}>
+      <div class="muted small" title={task.LastProgress && `Last ${formatAgo(task.LastProgress, now)}`}>
         {formatCount(task.Processed)} processed
       </div>
     {/if}

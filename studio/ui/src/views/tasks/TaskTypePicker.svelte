@@ -19,7 +19,7 @@
     <li>
       <a href={EDITORS[type] ? link(EDITORS[type]) : link(kind.view, { type })}>
         <kind.icon size={18} />
-        <span><b>{kind.title}</b> <span class="soft small">{kind.description}</span></span>
+        <span><b>{kind.title}</b> <span class="muted small">{kind.description}</span></span>
       </a>
     </li>
   {/each}

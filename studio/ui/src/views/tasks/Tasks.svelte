@@ -84,7 +84,7 @@
       <div class="kinds" role="group" aria-label="Kind of task">
         {#each groups as group (group)}
           <button class="button bare" aria-pressed={group === kind} onclick={() => setQuery({ kind: group, start: null })}>
-            {group || "All"} <span class="soft">{formatCount(rowsInGroup(group).length)}</span>
+            {group || "All"} <span class="muted">{formatCount(rowsInGroup(group).length)}</span>
           </button>
         {/each}
       </div>
@@ -103,10 +103,10 @@
   <div class="body">
     {#if database}<TasksOffNotice {database} />{/if}
     {#if !polled.value}
-      {#if polled.failure}<ErrorMessage error={polled.failure} />{:else}<p class="soft" role="status">Loading tasks…</p>{/if}
+      {#if polled.failure}<ErrorMessage error={polled.failure} />{:else}<p class="muted" role="status">Loading tasks…</p>{/if}
     {:else if allRows.length === 0 && polled.value.HasLeader}
       <h2>No tasks yet</h2>
-      <p class="soft intro">
+      <p class="muted intro">
         A task is work that one node does for all replicas of a database: it sends data to other systems, takes data in, makes backups, or
         {#if database}<a href={link("keeping")}>deletes expired documents</a>.{:else}deletes expired documents. Open a database to create
           one.{/if}
@@ -133,7 +133,7 @@
         </section>
         <Pager label="tasks" {start} size={PAGE_SIZE} total={rows.length} onMove={(to) => setQuery({ start: to || null })} />
       {:else if allRows.length > 0}
-        <p class="soft">No task matches. <button class="link" onclick={() => setQuery({ kind: null, filter: null })}>Show all</button></p>
+        <p class="muted">No task matches. <button class="link" onclick={() => setQuery({ kind: null, filter: null })}>Show all</button></p>
       {/if}
     {/if}
   </div>
@@ -168,7 +168,7 @@
   }
   th {
     padding: 6px 8px;
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
     font-weight: 550;
     text-align: left;

@@ -94,4 +94,3 @@ export function taskLink(t: Task, tab = ""): string {
   if (group === "Maintenance" || group === "Backups") return link(view, {}, t.Database);
   return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
 }
-

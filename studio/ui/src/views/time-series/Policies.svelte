@@ -31,7 +31,7 @@
       <tbody>
         <tr>
           <td>Raw entries</td>
-          <td class="soft">–</td>
+          <td class="muted">–</td>
           <td><PeriodInput label="Retention of raw entries" allowForever bind:period={collection.retention} /></td>
           <td></td>
         </tr>

@@ -58,7 +58,7 @@
   {@const draft = configuration.draft!}
   <section>
     <h2>Retention and rollups</h2>
-    <p class="soft">
+    <p class="muted">
       Policies apply to all time series of a collection. A rollup stores the first, last, minimum, maximum, sum and count of each interval
       in a time series such as <code>HeartRate@ByHour</code>. Entries older than their retention are deleted.
     </p>
@@ -83,7 +83,7 @@
   </section>
   <section>
     <h2>Named values</h2>
-    <p class="soft">
+    <p class="muted">
       Names for the values of an entry, in their order, such as Latitude and Longitude. They are labels for clients and tools, and don't
       change the data.
     </p>

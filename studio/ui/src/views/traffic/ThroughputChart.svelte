@@ -70,7 +70,7 @@
         <rect class="failed" x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(bucket.failed)} height={barHeight(bucket.failed)} />
       {/each}
     </svg>
-    <figcaption class="soft small">{formatCount(totalCount)} in {durationText}</figcaption>
+    <figcaption class="muted small">{formatCount(totalCount)} in {durationText}</figcaption>
   </figure>
 </div>
 
@@ -98,7 +98,7 @@
     white-space: nowrap;
   }
   dt {
-    color: var(--soft);
+    color: var(--muted);
     font-size: var(--small);
   }
   dd {

@@ -181,7 +181,7 @@
         {#each server.databases ?? [] as d (d.Name)}<option>{d.Name}</option>{/each}
       </select>
     {/if}
-    <span class="soft small">
+    <span class="muted small">
       {formatCount(tail.rows.length)} of {formatCount(tail.total)}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
     {#if lost}<span class="warn small">{pluralize(lost, "request")} skipped to keep up</span>{/if}
@@ -200,7 +200,7 @@
     <p class="still" role="alert">Connection lost. Reconnecting…</p>
   {:else}<ThroughputChart {getThroughput} />{/if}
   {#if tail.rows.length === 0}
-    <p class="none soft">
+    <p class="none muted">
       {tail.total && (filter || kind)
         ? "No requests match."
         : "Waiting for data requests. Each one appears here when it completes. Monitoring requests, such as those of the Studio, are hidden."}
@@ -229,7 +229,7 @@
   {:else if column.key === "duration"}<span class:warn={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
   {:else if column.key === "received"}{r.RequestSizeInBytes ? formatBytes(r.RequestSizeInBytes) : ""}
   {:else if column.key === "sent"}{r.ResponseSizeInBytes ? formatBytes(r.ResponseSizeInBytes) : ""}
-  {:else if r.CustomInfo}{r.RequestUri.split("?")[0]} <code class="soft">{r.CustomInfo}</code>
+  {:else if r.CustomInfo}{r.RequestUri.split("?")[0]} <code class="muted">{r.CustomInfo}</code>
   {:else}{r.RequestUri}{/if}
 {/snippet}
 

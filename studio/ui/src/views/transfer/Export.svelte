@@ -70,7 +70,7 @@
 <div class="view">
   <div class="bar">
     <button class="button main" onclick={start}><Download size={14} /> Export</button>
-    <span class="soft">Exports the database as it is when you start.</span>
+    <span class="muted">Exports the database as it is when you start.</span>
   </div>
   <div class="body">
     <div class="choices">
@@ -102,7 +102,7 @@
       <div class="script">
         <label class="check"><input type="checkbox" bind:checked={useScript} /> <b>Use transform script</b></label>
         {#if useScript}
-          <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
+          <p class="muted small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
           <div class="editor">
             <Editor
               label="Script"

@@ -181,11 +181,11 @@
       <label class="file" class:over={dragOver}>
         <Upload size={20} />
         {#if file}
-          <span><b>{file.name}</b> <span class="soft">{formatBytes(file.size)}</span></span>
-          <span class="soft small">Choose another file</span>
+          <span><b>{file.name}</b> <span class="muted">{formatBytes(file.size)}</span></span>
+          <span class="muted small">Choose another file</span>
         {:else}
           <span><b>Choose a file</b>, or drop it here</span>
-          <span class="soft small">Rookery and RavenDB exports, JSON, JSON Lines or CSV, optionally compressed with gzip or zstd</span>
+          <span class="muted small">Rookery and RavenDB exports, JSON, JSON Lines or CSV, optionally compressed with gzip or zstd</span>
         {/if}
         <input
           type="file"
@@ -215,7 +215,7 @@
           <div class="switches">
             <label class="check"><input type="checkbox" bind:checked={skipInvalid} /> Skip invalid items and continue</label>
             {#if !isDump}
-              <label class="check" title="Otherwise a row gets the same ID each time, so that importing again doubles nothing">
+              <label class="check" title="Otherwise a row gets the same ID each time, so that importing again creates no duplicates">
                 <input type="checkbox" bind:checked={options.newIDs} /> Generate new IDs each time
               </label>
             {/if}
@@ -223,7 +223,7 @@
           </div>
           {#if useScript}
             <div class="script">
-              <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
+              <p class="muted small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
               <div class="editor">
                 <Editor label="Script" language="javascript" bind:value={script} hint="this.Imported = true;" />
               </div>
@@ -231,7 +231,7 @@
           {/if}
           <div class="switches">
             <button class="button main" onclick={start}><Upload size={14} /> Import into {currentRoute.database}</button>
-            <span class="soft small" role="status">
+            <span class="muted small" role="status">
               {#if busy === "types"}Checking the whole file first…{:else if previewing}Updating the preview…{/if}
             </span>
           </div>
@@ -288,7 +288,7 @@
           <OperationStatus {operation} />
           {#if report?.Items}<TransferReportView {report} />{/if}
           {#if !isRunning(operation) && !file}
-            <p class="soft small">
+            <p class="muted small">
               {operation.State.Status === "Completed"
                 ? "Choose a file to start another import."
                 : "Choose the file again to finish the import. Rows that are already there are not stored twice."}
@@ -298,8 +298,8 @@
       {/if}
       {#if preview && !isUnchanged}
         <section class="card" aria-label="Preview" aria-busy={previewing}>
-          <h2>Preview <span class="soft small">{FORMATS[preview.report?.Format ?? ""] ?? ""}</span></h2>
-          <p class="soft small">
+          <h2>Preview <span class="muted small">{FORMATS[preview.report?.Format ?? ""] ?? ""}</span></h2>
+          <p class="muted small">
             Nothing is written until you import.
             {#if !preview.isComplete}
               This is the beginning of the file. <button class="link" onclick={() => (previewWholeFile = true)}>
@@ -331,7 +331,7 @@
     gap: 4px;
     justify-items: center;
     padding: 24px;
-    border: 1px dashed var(--soft);
+    border: 1px dashed var(--muted);
     border-radius: 8px;
     background: var(--surface);
     cursor: pointer;

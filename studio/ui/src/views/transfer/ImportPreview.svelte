@@ -34,7 +34,7 @@
       <tbody>
         {#each report.Columns as column (column.Header)}
           {@const type = findOverride(column.Header)?.type ?? ""}
-          <tr class:soft={column.Type === "skip"}>
+          <tr class:muted={column.Type === "skip"}>
             <td>{truncate(column.Header)}</td>
             <td>
               <input
@@ -58,7 +58,7 @@
             </td>
             <td class="samples">
               <span class="mono small">{truncate(column.Samples?.join(" · "))}</span>
-              <span class="soft small">
+              <span class="muted small">
                 {[column.Reason, column.Empty ? pluralize(column.Empty, "empty cell") : ""].filter(Boolean).join("; ")}
               </span>
             </td>
@@ -94,7 +94,7 @@
       </tbody>
     </table>
   </div>
-  {#if fields.length > visibleFields.length}<p class="soft small">
+  {#if fields.length > visibleFields.length}<p class="muted small">
       And {pluralize(fields.length - visibleFields.length, "more field")}.
     </p>{/if}
 {/if}

@@ -60,7 +60,7 @@
   <label class="field">
     <span>Collection</span>
     <input class="input" bind:value={options.collection} placeholder="Products" />
-    <small class="soft">for documents without a collection</small>
+    <small class="muted">for documents without a collection</small>
   </label>
   <div class="field">
     <label class="field">
@@ -70,7 +70,7 @@
     <datalist id="import-fields">
       {#each fields as name (name)}<option value={name}></option>{/each}
     </datalist>
-    <small class="soft">
+    <small class="muted">
       {#if report?.SuggestedID && !options.id}
         <button class="link" onclick={() => ([options.id, options.idPrefix] = [report.SuggestedID!, report.SuggestedIDPrefix ?? ""])}>
           Use {report.SuggestedID} as the ID
@@ -83,7 +83,7 @@
   <label class="field">
     <span>ID prefix</span>
     <input class="input" bind:value={options.idPrefix} placeholder="automatic" />
-    <small class="soft">such as products/</small>
+    <small class="muted">such as products/</small>
   </label>
 </div>
 <div class="fields narrow">

@@ -69,7 +69,7 @@
       {/each}
     </tbody>
   </table>
-  {#if omittedCount > 0}<p class="soft small">And {pluralize(omittedCount, "more problem")}.</p>{/if}
+  {#if omittedCount > 0}<p class="muted small">And {pluralize(omittedCount, "more problem")}.</p>{/if}
 {/if}
 {#if report.Notes?.length}
   <ul class="small">

@@ -1,1 +1,0 @@
-import{Kn as e,Nn as t,Sn as n,bn as r,en as i,qn as a}from"./index-CaH3YQGG.js";var o=n(`<span class="tag warn">One replica</span>`);function s(n,s){a(s,!0);var c=o();t(e=>i(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),r(n,c),e()}export{s as t};

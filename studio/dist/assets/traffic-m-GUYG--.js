@@ -1,1 +1,0 @@
-import{vt as e}from"./index-CaH3YQGG.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
