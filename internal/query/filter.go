@@ -34,6 +34,9 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 		}
 		return nil, nil
 	}
+	if pl.groupTranslator != nil {
+		scope.OnPath = pl.groupTranslator.checkFilterPath
+	}
 	if _, err := condition.New(f.cond, scope); err != nil {
 		pl.fail(err)
 	}

@@ -22,6 +22,8 @@ func (pl *planner) groupAliases(q *rql.Query) groupAliases {
 	for _, item := range q.Select.Items {
 		if v, ok := item.Value.(rql.Value); ok && item.Alias != "" {
 			names[item.Alias] = v
+		} else if kind, _ := pl.aggregateKind(item.Value); kind == index.Count {
+			names[index.RequiredField{Kind: kind}.Name()] = v // hides the sum of a field named Count
 		}
 	}
 	return names
@@ -91,6 +93,8 @@ func (t *translator) aggregateField(c *rql.Call) string {
 		t.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
 	case kind == index.Count:
 		return t.require(index.RequiredField{Kind: kind})
+	case isAggregate && t.isLoaded(aggregateArgument(c)):
+		t.reject(c.Pos, "with group by, "+c.Name+"() cannot read a loaded document", "use a map-reduce index that loads it")
 	case isAggregate:
 		return t.require(index.RequiredField{Kind: kind, Path: t.relativePath(aggregateArgument(c))})
 	case len(t.requirements.GroupBy) > 1:
@@ -133,6 +137,17 @@ func (t *translator) groupField(p *rql.Path) string {
 	t.reject(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()),
 		"with group by, you can use its keys, count(), sum(), avg(), min() and max()")
 	return ""
+}
+
+// checkFilterPath rejects a path in a filter clause that is only the name of a selected column. A
+// filter reads the stored reduce result, in which it would find no such field.
+func (t *translator) checkFilterPath(p *rql.Path) {
+	path := t.relativePath(p)
+	_, isAlias := t.aliases[path].(*rql.Call)
+	isSum := slices.Contains(t.requirements.Fields, index.RequiredField{Kind: index.Sum, Path: path})
+	if (isAlias || isSum) && t.groupField(p) != path {
+		t.reject(p.Pos, "filter cannot use the column "+quote(path)+" of a query with group by", "move the condition to where")
+	}
 }
 
 // groupColumn returns the value and the default name of a column in a query with group by.

@@ -89,6 +89,6 @@ func TestNewPlan_ParameterErrors(t *testing.T) {
 	wantError("from Orders limit $a", "{}", "a", "line 1, column 19: parameter $a has no value")
 	const countProblem = " is not a non-negative integer, as limit and offset require"
 	wantError("from Orders limit $a, $b", `{"a":-1,"b":5}`, "a", "line 1, column 19: parameter $a"+countProblem)
-	wantError("from Orders limit $a, $b", `{"a":1,"b":"5"}`, "b", "line 1, column 23: parameter $b"+countProblem)
+	wantError("from Orders limit $a, $b", `{"a":1,"b":"five"}`, "b", "line 1, column 23: parameter $b"+countProblem)
 	wantError("from Orders offset $a", `{"a":1.5}`, "a", "line 1, column 20: parameter $a"+countProblem)
 }

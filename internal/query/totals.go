@@ -29,7 +29,11 @@ func (pl *planner) selectsTotals(q *rql.Query) bool {
 // planTotals returns the totals of q, and a selection of the fields that they read. The selection
 // makes stored fields, loaded documents and hints work as they do in other queries.
 func (pl *planner) planTotals(q *rql.Query) (totals []total, arguments *selection) {
-	if len(q.OrderBy) > 0 || len(q.Include) > 0 || q.Select.Distinct {
+	includesData := slices.ContainsFunc(q.Include, func(item rql.Include) bool {
+		_, isTimings := item.(*rql.IncludeTimings)
+		return !isTimings
+	})
+	if len(q.OrderBy) > 0 || includesData || q.Select.Distinct {
 		pl.reject(q.Select.Pos, "aggregates without group by return one result, and do not support order by, distinct or include",
 			"remove the clause, or add group by")
 	}

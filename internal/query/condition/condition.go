@@ -17,6 +17,8 @@ type Scope struct {
 	// Call compiles a condition that calls a declared function, which is a JavaScript function that
 	// the query defines with "declare function". If Call is nil, such conditions are rejected.
 	Call func(*rql.Test) (CallFunc, error)
+	// OnPath, if not nil, is called for each path that the condition reads.
+	OnPath func(*rql.Path)
 }
 
 // CallFunc reports whether a declared function returns true for a document.

@@ -39,6 +39,9 @@ func isField(v rql.Value) bool {
 
 // field returns the field at p, which may start with the document's alias.
 func (b *builder) field(p *rql.Path) field {
+	if b.scope.OnPath != nil {
+		b.scope.OnPath(p)
+	}
 	f := field{path: p.WithoutAlias(b.scope.Alias)}
 	if b.exact {
 		f.mode = matchCase

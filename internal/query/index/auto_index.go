@@ -50,7 +50,7 @@ func (r Requirements) canonical() Requirements {
 		}
 	}
 	slices.SortFunc(c.Fields, func(a, b RequiredField) int {
-		return cmp.Or(cmp.Compare(a.sortKey(), b.sortKey()), cmp.Compare(a.displayName(), b.displayName()))
+		return cmp.Or(cmp.Compare(a.sortKey(), b.sortKey()), cmp.Compare(a.displayName(), b.displayName()), cmp.Compare(a.Kind, b.Kind))
 	})
 	slices.SortFunc(c.GroupBy, func(a, b GroupKey) int { return cmp.Compare(a.Path, b.Path) })
 	return c

@@ -107,6 +107,8 @@ func (f *autoFieldJSON) merge(required RequiredField) {
 	case Count:
 		f.Aggregation = "Count"
 	case Sum:
+		// The sum of a field named Count replaces the count, which sorts first. Parsing restores
+		// it.
 		f.Aggregation = "Sum"
 	}
 	if required.Positions {

@@ -154,3 +154,20 @@ func TestParseSpec_RejectsAggregatesThatAnOlderBuildIgnored(t *testing.T) {
 		t.Error("parseSpec accepted the tag 'a'")
 	}
 }
+
+// The count and the sum of a field named Count have the same name in the stored definition. Sorting
+// more than a dozen fields is not stable, so their order must not depend on the input.
+func TestAutoDefinition_KeepsSumOfFieldNamedCount(t *testing.T) {
+	t.Parallel()
+	req := Requirements{Collection: "Orders", GroupBy: []GroupKey{{Path: "K"}}, Fields: []RequiredField{{Kind: Sum, Path: "Count"}}}
+	for path := 'Z'; path >= 'A'; path-- {
+		req.Fields = append(req.Fields, RequiredField{Kind: Avg, Path: string(path)}, RequiredField{Kind: Sum, Path: string(path)})
+		parsed, err := ParseAutoDefinition(newAutoDefinition(req).JSON())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if reason := parsed.Mismatch(req); reason != "" {
+			t.Fatalf("the stored index with %d fields does not cover its query: %s", len(req.Fields), reason)
+		}
+	}
+}

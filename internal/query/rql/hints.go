@@ -36,6 +36,7 @@ var (
 	// selectFunctionHints applies to an unknown function in the select clause.
 	selectFunctionHints = hintTable{
 		{"average mean", "write avg(field)"},
+		{"median stddev", "the aggregates are count, sum, avg, min and max"},
 	}
 )
 

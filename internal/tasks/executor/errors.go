@@ -26,7 +26,7 @@ type MapReduceError struct{ Index string }
 func (*MapReduceError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MapReduceError) Error() string {
-	return fmt.Sprintf("index %q is a map-reduce index, so its results cannot be patched or deleted: use a map index", e.Index)
+	return fmt.Sprintf("the query on %q returns aggregates or map-reduce results, which cannot be patched or deleted: query a collection or a map index, without aggregates", e.Index)
 }
 
 // TooManyMatchesError reports a query that matches more documents than one operation can change.

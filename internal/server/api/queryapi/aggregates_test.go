@@ -44,6 +44,9 @@ func TestQueries_ComputeAggregates(t *testing.T) {
 	wantResults("from Orders as o load o.Next as next select sum(next.N) as S", `[{"S":1}]`)
 	wantResults("from Orders select count() limit 1, 1", `[]`)
 	wantResults("from Orders order by id() select N limit $one, $one", `[{"N":10}]`)
+	wantResults("from Orders group by K where Count = 2 select count(), sum(Count) as S", `[{"Count":2,"S":10}]`)
+	wantResults("from Orders group by K filter Count = 2 select K, count()", `[{"K":"a","Count":2}]`)
+	wantResults("from Orders select max(N) include timings()", `[{"max(N)":10}]`)
 	// A declared function hides the aggregate of the same name.
 	wantResults("declare function max(k) { return k + '!'; } from Orders group by K order by K select max(K) as M", `[{"M":"a!"},{"M":"b!"}]`)
 	wantResults("declare function min() { return 1; } from Orders select min() as M limit 2", `[{"M":1},{"M":1}]`)
@@ -53,10 +56,13 @@ func TestQueries_ComputeAggregates(t *testing.T) {
 	wantResults(grouped, `[{"K":"b","avg(N)":3,"min(N)":3,"max(N)":3}]`)
 
 	for query, want := range map[string]string{
-		"from Orders select K, count()":         "cannot be combined",
-		"from Orders order by K select count()": "do not support order by",
-		"from Orders select max(N), max(N)":     "duplicate column",
-		"from Orders limit $signed":             "non-negative integer",
+		"from Orders select K, count()":                            "cannot be combined",
+		"from Orders order by K select count()":                    "do not support order by",
+		"from Orders select max(N), max(N)":                        "duplicate column",
+		"from Orders group by K filter A > 1 select avg(N) as A":   "move the condition to where",
+		"from Orders group by K filter N > 1 select sum(N)":        "move the condition to where",
+		"from Orders group by Next load Next as n select sum(n.N)": "cannot read a loaded document",
+		"from Orders limit $signed":                                "non-negative integer",
 	} {
 		if got := run(http.StatusBadRequest, query); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want an error with %q", query, got, want)

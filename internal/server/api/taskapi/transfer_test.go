@@ -364,7 +364,7 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	report.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
 	report.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
 	for i, substring := range []string{
-		`skipped: analyzer "Own"`, `skipped: sorter "Mine": sorters in C# are not supported`,
+		`skipped: invalid analyzer "Own"`, `skipped: sorter "Mine": sorters in C# are not supported`,
 		"record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `,
 	} {
 		if note, _ := report.Get(t, "Notes", i).(string); !strings.Contains(note, substring) {
