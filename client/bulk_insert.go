@@ -96,7 +96,8 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // Store writes doc, which must be a pointer, under the given ID.
 //
 // If id is empty, the ID is chosen as in [Session.Store] and assigned to the ID field of doc. An ID
-// that ends in "/" is completed by the server, and the final ID is not reported back.
+// that ends in "/" is completed by the server, and the final ID is not reported back. An ID that
+// ends in "|" makes the bulk insert fail.
 func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 	if b.err != nil {
 		return b.err

@@ -34,12 +34,42 @@ func (c Conventions) findIDField(doc any) (field idField, ok bool, err error) {
 			"field " + name + " of " + v.Type().String(), "the ID field must be an exported string",
 		}
 	}
-	field.Value = v.FieldByIndex(structField.Index)
+	if field.Value, ok = allocateField(v, structField.Index); !ok {
+		return idField{}, false, &UsageError{
+			"field " + name + " of " + v.Type().String(), "the ID field is behind a nil pointer to an unexported struct",
+		}
+	}
 	if tag := structField.Tag.Get("json"); tag != "-" {
 		property, _, _ := strings.Cut(tag, ",")
 		field.property = cmp.Or(property, name)
 	}
 	return field, true, nil
+}
+
+// allocateField is like v.FieldByIndex, but allocates the embedded structs that are nil pointers.
+// It returns false if such a pointer cannot be set.
+func allocateField(v reflect.Value, index []int) (reflect.Value, bool) {
+	for _, i := range index {
+		if v.Kind() == reflect.Pointer && v.IsNil() {
+			if !v.CanSet() {
+				return v, false
+			}
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		v = reflect.Indirect(v).Field(i)
+	}
+	return v, true
+}
+
+// currentID returns the value of the ID field of doc, or "" if doc is invalid or has no such field.
+func (c Conventions) currentID(doc any) string {
+	if v := reflect.ValueOf(doc); v.Kind() != reflect.Pointer || v.IsNil() {
+		return ""
+	}
+	if field, ok, _ := c.findIDField(doc); ok {
+		return field.String()
+	}
+	return ""
 }
 
 // setID assigns id to the ID field of doc, if it has one.

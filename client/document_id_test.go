@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -59,5 +60,32 @@ func TestIDField_KeepsAStoredPropertyOfTheSameName(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	if diff := cmp.Diff(loadRaw(t, store, a.ID), map[string]any{"id": 7.0, "title": "b"}); diff != "" {
 		t.Errorf("(-got +want):\n%s", diff)
+	}
+}
+
+func TestIDField_BehindAnEmbeddedPointer(t *testing.T) {
+	t.Parallel()
+	type Base struct {
+		ID string `json:"id" rookery:"id"`
+	}
+	type page struct{ *Base }
+	store := rookerytest.New(t)
+	id, err := store.Put(t.Context(), &page{}, "")
+	must(t, err)
+	if got := load[page](t, store.Session(), id); got.ID != id {
+		t.Errorf("ID = %q, want %q", got.ID, id)
+	}
+}
+
+func TestPut_GeneratedIDDoesNotOverwrite(t *testing.T) {
+	t.Parallel()
+	store := rookerytest.New(t)
+	for range 2 { // an ID that the caller has chosen does overwrite
+		_, err := store.Put(t.Context(), &article{"articles/1-A", "seed"}, "")
+		must(t, err)
+	}
+	id, err := store.Put(t.Context(), &article{Title: "new"}, "")
+	if _, ok := errors.AsType[*client.ConcurrencyError](err); !ok {
+		t.Errorf("Put = %q, %v; want a ConcurrencyError", id, err)
 	}
 }

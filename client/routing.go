@@ -49,7 +49,8 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 // writes covered by its [SessionOptions.After]. A later session, even in another process, is
 // guaranteed to see these writes if it is given the token as its After option.
 //
-// The position is empty if the database has only one node.
+// The position does not cover cluster-wide saves, and is empty if the database has only one node.
+// In these cases, a query of the later session needs [WaitForNonStale] to see the writes.
 func (s *Session) Position() string { return s.position }
 
 // advancePosition adds an entry to a position, replacing an older entry for the same replica. A

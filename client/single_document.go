@@ -1,6 +1,9 @@
 package client
 
-import "context"
+import (
+	"cmp"
+	"context"
+)
 
 // Get loads one document without a session. If the document does not exist, ok is false.
 func Get[T any](ctx context.Context, store *Store, id string) (doc *T, ok bool, err error) {
@@ -13,9 +16,14 @@ func Get[T any](ctx context.Context, store *Store, id string) (doc *T, ok bool, 
 // Put replaces an existing document completely, including its custom metadata and any properties
 // that the type of doc lacks. It makes no concurrency check unless it is given
 // [ExpectChangeVector]. To read, modify and write a document safely, use a [Session].
+//
+// If the ID is generated, Put expects that no such document exists, as a session does.
 func (s *Store) Put(ctx context.Context, doc any, id string, options ...StoreOption) (string, error) {
 	session := s.Session()
-	if err := session.Store(ctx, doc, id, append([]StoreOption{Overwrite()}, options...)...); err != nil {
+	if named := cmp.Or(id, s.config.Conventions.currentID(doc)); named != "" && !session.completedByServer(named) {
+		options = append([]StoreOption{Overwrite()}, options...)
+	}
+	if err := session.Store(ctx, doc, id, options...); err != nil {
 		return "", err
 	}
 	if err := session.SaveChanges(ctx); err != nil {

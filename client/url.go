@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -89,7 +90,7 @@ func (c *Config) setParameter(name, value string) error {
 	case "key-file":
 		key, err := os.ReadFile(value)
 		if err != nil {
-			return err
+			return cmp.Or(errors.Unwrap(err), err) // omit the path, which may be a misplaced key
 		}
 		return c.setKey(strings.TrimSpace(string(key)))
 	case "ca":
