@@ -42,7 +42,7 @@ export const views: View[] = [
   {
     path: "documents",
     title: "Documents",
-    tabTitle: "All documents",
+    tabTitle: "Collections",
     of: "database",
     needs: "read",
     keywords: "collections table list filter sort export csv json delete",

@@ -10,7 +10,7 @@ test("documents", async (t) => {
   const studio = await Studio.open(t, { sample: true });
 
   await t.test("collections are listed with live counts, their documents in a table", async (t) => {
-    const page = await studio.page(documentsUrl());
+    const page = await studio.page(documentsUrl(), { height: 1000 }); // tall enough to reach the first order
     const collections = page.getByRole("navigation", { name: "Collections" });
     await collections.getByRole("link", { name: "Orders 830" }).waitFor();
     await page.getByRole("grid", { name: "All documents" }).getByText("Company: companies/").first().waitFor();

@@ -113,7 +113,9 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
       // These columns are Task, State and Owner.
       async () => (await cells(page, 1, 3, 0)).map(([task, ...rest]) => [task.split(/\s/)[0], ...rest]),
       async () =>
-        (await tasks()).filter((t) => t.Database === "Ledger").map((t) => [t.Name, t.State, t.Owner ? `${t.Owner} ${t.Why}` : "None"]),
+        (await tasks())
+          .filter((t) => t.Database === "Ledger")
+          .map((t) => [t.Name, t.State, t.Owner ? `${t.Owner} ${t.Why.replace("by hash", "assigned automatically")}` : "None"]),
       (rows) => rows[0].join() === "Expiration,Active,B preferred node",
     );
     assert.equal(rows[1][1], "Paused");

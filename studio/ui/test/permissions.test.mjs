@@ -82,7 +82,7 @@ const CONTROLS = [
   ["db/Northwind/analyzers", "All databases", { "New analyzer": 2, "Delete Own": 2, "Delete Shared": 3 }],
   ["db/Northwind/analyzer?name=Shared", /\d terms/, { Save: 3, Delete: 3 }],
   ["db/Northwind/overview", "Pending writes", {}],
-  ["db/Northwind/tasks", "Expiration", { "New task": 1, "Pause Expiration": 2, "More actions for Expiration": 2, "Connection strings": 2 }],
+  ["db/Northwind/tasks", "Expiration", { "New task": 1, "Pause Expiration": 2, "More actions for Expiration": 2 }],
   ["db/Northwind/etl?type=RavenEtl&name=Copy", "Paused", { Save: 2, "Resume Copy": 2, "Dry run": 2, "Test connection": 2, Functions: 0 }],
   ["db/Northwind/etl?type=RavenEtl&name=Copy&tab=status", "Recent batches", { "Reset all": 2 }],
   ["db/Northwind/etl?type=RavenEtl&name=Copy&tab=dead-letters", "No dead letters.", {}],

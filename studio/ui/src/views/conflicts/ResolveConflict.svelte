@@ -151,7 +151,7 @@
           <header>
             <label class="check" title="Compare with the resolved version">
               <input type="radio" value={i} bind:group={comparedIndex} />
-              {titles[i]} <span class="muted small" title={v.changeVector}>{formatTime(v.modified)}</span>
+              <span>{titles[i]}<br /><span class="muted small" title={v.changeVector}>{formatTime(v.modified)}</span></span>
             </label>
             {#if may("write")}<button
                 class="button"
@@ -205,8 +205,7 @@
     align-items: center;
     justify-content: space-between;
     min-height: 40px;
-    padding: 0 6px;
-    white-space: nowrap;
+    padding: 2px 6px;
     background: var(--surface);
   }
   .text {
