@@ -126,7 +126,8 @@ func TestReleased_GoPackagesKeepTheirExports(t *testing.T) {
 			file := filepath.Join(folder, "api", "api.go")
 			source, err := os.ReadFile(file)
 			must(t, err)
-			out, err := exec.Command("go", "build", "-gcflags=-e", "./"+filepath.ToSlash(filepath.Dir(file))).CombinedOutput()
+			// testdata is a separate module. Naming the file builds it against this one.
+			out, err := exec.Command("go", "build", "-gcflags=-e", file).CombinedOutput()
 			if err == nil {
 				return
 			}
