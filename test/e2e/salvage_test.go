@@ -76,8 +76,8 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 // With the headers destroyed, salvage recovers every document that a killed server had
 // acknowledged. With pages destroyed, it recovers the documents on the intact pages.
 //
-// The last two arguments of wantSalvaged are the expected exit code and the number of the 270
-// documents that may be missing. salvage exits with 0 if nothing was damaged, with 1 if it found
+// The last two arguments of wantSalvaged are the expected exit code and how many of the 270
+// documents may be missing. salvage exits with 0 if nothing was damaged, with 1 if it found
 // damage, and with 2 if it failed.
 func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 	dir, outRoot := t.TempDir(), t.TempDir()

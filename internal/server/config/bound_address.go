@@ -11,7 +11,8 @@ type BoundAddress struct {
 
 func (b BoundAddress) String() string { return b.Scheme + "://" + b.Addr.String() }
 
-// Exposure returns the lowest level that permits b. That level describes from where b is reachable.
+// Exposure returns the lowest Access level that permits listening on b, which indicates where b can
+// be reached from.
 func (b BoundAddress) Exposure() Access { return requiredAccess(b.Addr.Addr()) }
 
 // CheckBoundAddress is like CheckExposure, for an address that has been bound. The host name may

@@ -43,7 +43,7 @@ var markdownTitles = [...]string{
 
 const markdownHead = `# Settings
 
-Generated from the table in ` + "`internal/server/config`" + `; a test keeps the two equal.
+<!-- Generated from the table in internal/server/config by "make golden". -->
 
 A setting comes from one of three places; the later one wins:
 
@@ -55,8 +55,7 @@ A setting comes from one of three places; the later one wins:
 
 Keys are matched without regard to case. An unknown key in the file or on the command line keeps the server from
 starting. An empty value means "as if it were not set". The second part below lists keys that are accepted because
-there is nothing for them to do; those of the third part are accepted with a warning. A value that
-asks for TLS is refused: nothing meant to be protected is served in plain text.
+there is nothing for them to do; those of the third part are accepted with a warning.
 
 Where it says so, a database may have its own value: ` + "`PUT /databases/{db}/admin/configuration/settings`" + `, or the Studio.
 

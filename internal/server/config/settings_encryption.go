@@ -7,7 +7,7 @@ func encryptionSettings() []Setting {
 		{
 			Key: "Security.MasterKey.Path", IfWrong: Local, Type: Text,
 			Doc: "File with the master key, which encrypts the keys of encrypted databases: 32 bytes, or 44 characters of base64. Only its owner may " +
-				"have access. Default: `master.key` in `DataDir`, created with the first encrypted database.",
+				"have access. Default: `master.key` in `DataDir`, created at the first secured start or with the first encrypted database.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyPath = v.text },
 		},
 		{

@@ -18,7 +18,7 @@ func patchingSettings() []Setting {
 		{
 			Key: "Patching.MaxStepsForScript", IfWrong: Silent, Type: Int, Default: "10000", Min: 1,
 			Max: math.MaxInt32 / 2, PerDatabase: true,
-			Doc:   "Maximum number of loop iterations and function calls in a script, per document.",
+			Doc:   "Maximum number of steps of a script, per document. A function call takes one, and a loop iteration two.",
 			store: func(c *Config, v value) { c.Patching.StepsMax = int(v.number) },
 		},
 		{

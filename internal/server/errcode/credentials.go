@@ -23,7 +23,7 @@ var (
 	}
 	NotPermitted = &Descriptor{
 		"not-permitted", fault.Forbidden, "The clearance or the database access of the caller is too low.",
-		"ask an operator for more access",
+		"ask an administrator for more access",
 	}
 	FilePermissions = &Descriptor{
 		"file-permissions", fault.Invalid, "Other users can read a file with a private key.", "restrict the file with chmod 600",

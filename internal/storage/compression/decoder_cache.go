@@ -23,7 +23,7 @@ type decoderCache struct {
 type cachedDecoder struct {
 	decoder *zdict.Decoder
 	// transaction that registered the dictionary; 0 if it is unknown, as for a dictionary read from
-	// the copies
+	// the files dictionaries.one and dictionaries.two
 	registeredTx storage.TxID
 	// set by each lookup, and cleared by evict
 	recentlyUsed atomic.Bool

@@ -137,6 +137,9 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		return err
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
+		if strings.HasPrefix(setting.Key, "Consistency.") {
+			return cli.PrintIfOK(cmd, nil, "Setting %s saved. It needs no reload.", setting.Key)
+		}
 		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", setting.Key)
 	}
 	if err := reloadDatabase(cmd, target); err != nil {
