@@ -300,7 +300,7 @@ func TestPatchByQuery_DryRunWritesNothing(t *testing.T) {
 	// The total counts the documents that the operation would change, not all matches.
 	n.Want(http.StatusOK, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops limit 2, 5 update { this.a = 1 }"}}`).WantField(t, 1.0, "TotalResults")
 	n.Want(http.StatusInternalServerError, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops\nupdate { throw 5; }"}}`).WantError(t, "JavaScriptException", "5")
-	n.Want(http.StatusBadRequest, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce index")
+	n.Want(http.StatusBadRequest, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce results")
 }
 
 // TestPatchByQuery_LimitsTransactionSize patches four documents of 1 MiB. A patch by query ends a
