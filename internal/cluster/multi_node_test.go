@@ -39,7 +39,8 @@ type node struct {
 	disk                 *memfs.FS
 	ticks                *time.Ticker
 	port                 clustertest.Port
-	// portClosed is closed when the node's Raft loop has exited and its port has been closed.
+	// portClosed is closed when the node's Raft loop has exited, its port has been closed, and
+	// Serve has returned. After that, no goroutine reads Cluster, and a restart may replace it.
 	portClosed chan struct{}
 }
 
@@ -98,23 +99,14 @@ func (tc *testCluster) start(n *node) {
 	}
 	n.SetListenAddress(n.address)
 	n.portClosed = make(chan struct{})
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = n.Serve(port) })
 	go func() {
-		<-n.closeWhenDone(port)
-		close(n.portClosed)
-	}()
-	go func() { _ = n.Serve(port) }()
-}
-
-// closeWhenDone closes port when the node's Raft loop has exited, and then closes the returned
-// channel.
-func (n *node) closeWhenDone(port interface{ Close() error }) <-chan struct{} {
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
+		defer close(n.portClosed)
 		<-n.Done()
 		_ = port.Close()
+		serving.Wait()
 	}()
-	return ended
 }
 
 func (tc *testCluster) stop(n *node) {
